@@ -15,7 +15,6 @@ import { createSteps } from './setup/steps.ts'
 import { stopSignal } from './setup/stop-signal.ts'
 
 const USAGE = `usage: npm run demo                        set up and start the example
-       npm run demo -- compose             an ordinary Compose file, with an update
        npm run demo -- notebooks           the notebooks of the 2015 talk instead
        npm run demo -- jobs                an API, a queue and workers
        npm run demo -- --stop [--images]   remove all of them, with the images if wanted
@@ -51,8 +50,7 @@ const start = async (demo: Demo): Promise<void> => {
 const undo = async (demo: Demo): Promise<void> => {
   if (started.docker === undefined) return
   console.log('Interrupted; removing what this run started.')
-  if (started.nodes.length > 0 || demo.remove)
-    await removeDemo(started.docker, demo, steps, started.nodes)
+  if (started.nodes.length > 0) await removeDemo(started.docker, demo, steps, started.nodes)
   if (started.engine) await stopEngineIfOurs(started.docker, 'demo', steps)
 }
 

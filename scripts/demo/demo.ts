@@ -29,8 +29,6 @@ export type Demo = {
   volumes: string[]
   /** Waits until everything is up, and returns the report for the user. */
   show(docker: DockerCli, nodes: RunningNode[], steps: Steps, signal: AbortSignal): Promise<string>
-  /** Removes what it runs besides nodes. */
-  remove?(docker: DockerCli): Promise<void>
 }
 
 export const LABEL_DEMO = 'io.serfnode.demo'

@@ -102,7 +102,6 @@ export const removeDemo = async (
   names?: string[],
 ): Promise<void> => {
   await step(`stop and remove nodes, children and volumes of ${demo.name}`, async (note) => {
-    await demo.remove?.(docker)
     const allNames = demo.nodes.map(({ name }) => name)
     note(`${await removeNodes(docker, demo, names ?? allNames)} containers removed`)
     if (allNames.some((name) => names && !names.includes(name))) return

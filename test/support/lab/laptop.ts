@@ -13,7 +13,7 @@ const { files } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
 
 /** `npm pack` would build the bundles again, while other tests use them. */
 const PREPARE = `rm -f /run/docker.sock; mkdir -p /srv/bin /srv/shop
-for program in node npm ssh ssh-keygen git sh; do ln -s "$(command -v $program)" /srv/bin; done
+for program in node npm ssh ssh-keygen git sh cp sed curl; do ln -s "$(command -v $program)" /srv/bin; done
 cd "$0"; tar -czf ${PACKAGE_FILE} --ignore-failed-read --transform 's,^,package/,S' package.json LICENSE ${files.join(' ')}`
 
 const ENV = [

@@ -16,8 +16,8 @@ require('http').createServer(async (request, response) => {
 }).listen(${PORT}, '0.0.0.0')`
 
 /** An HTTP server on a host that records every request. It never answers one for `/silent`. */
-export const startReceiver = async (host: LabHost) => {
-  const url = `http://${host.address}:${PORT}`
+export const startReceiver = async (host: LabHost, address = host.address) => {
+  const url = `http://${address}:${PORT}`
   await host.exec(['sh', '-c', 'setsid node -e "$1" >/dev/null 2>&1 </dev/null &', 'sh', SERVER])
   await eventually(() => host.exec(['curl', '-fsS', '--noproxy', '*', '-m', '5', url]))
   return {

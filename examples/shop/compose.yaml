@@ -1,0 +1,96 @@
+name: shop
+
+x-serfnode:
+  alerts:
+    ntfy: ${NTFY_URL:?}
+
+x-app: &app
+  build: ./app
+  image: shop-app
+  # Every `up` builds, so it deploys the code as it is.
+  pull_policy: build
+  environment: &database
+    PGHOST: db
+    PGUSER: postgres
+    PGPASSWORD: ${DB_PASSWORD:?}
+
+services:
+  # Serves the pages, and passes the rest to web and uploads.
+  nginx:
+    image: nginx:1.28
+    scale: 2
+    volumes:
+      - ./nginx.conf:/etc/nginx/conf.d/default.conf:ro
+      - ./static:/srv/static:ro
+    depends_on: [web, uploads]
+    x-serfnode:
+      ingress: { url: "${DOMAIN:?}", port: 80 }
+
+  web:
+    <<: *app
+    scale: 2
+    depends_on:
+      migrate: { condition: service_completed_successfully }
+    healthcheck:
+      test: [CMD, bash, -c, "</dev/tcp/127.0.0.1/8000"]
+      interval: 5s
+      start_period: 20s
+
+  worker:
+    <<: *app
+    command: python3 worker.py
+    depends_on:
+      migrate: { condition: service_completed_successfully }
+
+  # Runs once for each `up`, before web and worker are updated.
+  migrate:
+    <<: *app
+    command: python3 migrate.py
+    depends_on:
+      db: { condition: service_healthy }
+
+  db:
+    image: postgres:17
+    environment:
+      POSTGRES_PASSWORD: ${DB_PASSWORD:?}
+    volumes: [data:/var/lib/postgresql/data]
+    healthcheck:
+      test: pg_isready -h 127.0.0.1 -U postgres
+      interval: 5s
+      start_period: 1m
+
+  # A volume is on one host. This service keeps the files, so that web can run on any.
+  uploads:
+    image: nginx:1.28
+    command: sh -c "chown nginx /uploads && exec nginx -g 'daemon off;'"
+    volumes:
+      - ./uploads.conf:/etc/nginx/conf.d/default.conf:ro
+      - uploads:/uploads
+
+  backup:
+    image: postgres:17
+    environment: *database
+    command: sh /backup.sh
+    working_dir: /backups
+    volumes:
+      - ./backup.sh:/backup.sh:ro
+      - backups:/backups
+    # Replaces the anonymous volume that the image declares.
+    tmpfs: [/var/lib/postgresql/data]
+    depends_on:
+      db: { condition: service_healthy }
+    x-serfnode:
+      schedule: { cron: "30 2 * * *", timeout: 1h }
+
+volumes:
+  data: &protected
+    x-serfnode:
+      standby:
+        every: 30s
+        failover: { after: 2m, max_loss: 10m }
+  uploads: *protected
+  backups:
+    x-serfnode:
+      standby:
+        every: 10m
+        failover: { after: 2m, max_loss: 1h }

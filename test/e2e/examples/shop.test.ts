@@ -1,0 +1,167 @@
+// @test tier=proof needs=docker,pebble,newest-engine
+// The proof of the whole: examples/shop on rented servers, under a customer who never stops ordering.
+// It prints what each step has cost that customer.
+
+import assert from 'node:assert/strict'
+import { after, before, describe, test } from 'node:test'
+import { VERSION } from '../../../src/lib/version.ts'
+import { STAGED_IMAGE } from '../../../src/operations/upgrade/read-installation.ts'
+import { eventually, untilEqual, untilMatch } from '../../support/eventually.ts'
+import { IMAGE } from '../../support/images.ts'
+import { PACKAGE_FILE } from '../../support/lab/laptop.ts'
+import { noLab } from '../../support/lab/requirements.ts'
+import { publicAddress } from '../../support/lab/server-networks.ts'
+import { buildRelease, RELEASE_COMMITS } from '../../support/released.ts'
+import { startOrdering } from '../../support/shop/orders.ts'
+import {
+  DOMAIN,
+  FAILOVER_PATIENCE_MS,
+  openRentedServers,
+} from '../../support/shop/rented-servers.ts'
+
+const [[PREVIOUS, PREVIOUS_COMMIT]] = RELEASE_COMMITS
+const PREVIOUS_IMAGE = 'sntest-shop-previous'
+const CURL = `curl -fsS --connect-timeout 5 https://${DOMAIN}`
+
+describe('the shop on three servers with a firewall, two interfaces and the newest engine', {
+  skip: noLab(),
+}, () => {
+  let release
+  let rented
+  let customer
+  let picture
+  const costs = {}
+
+  const shell = (line, expectedCode) => rented.laptop.shell(line, expectedCode)
+  const findDatabase = async () => /^shop\/db\.1 .* (h\d) /m.exec(await shell('serfnode ps'))[1]
+  const untilProtected = () =>
+    eventually(
+      async () => {
+        assert.equal((await shell('serfnode host ls')).match(/^h\d +up /gm).length, 3)
+        assert.match(await shell('serfnode what-if'), /no running service would stop/)
+      },
+      { every: 2_000, within: FAILOVER_PATIENCE_MS },
+    )
+  const endStep = async (name) => {
+    const cost = await customer.endStep()
+    const { placed, secondsWithoutService, lost } = cost
+    costs[name] = {
+      orders: placed,
+      'seconds without service': secondsWithoutService,
+      'orders lost': lost.length,
+    }
+    return cost
+  }
+  const assertUnnoticed = async (name) => {
+    const { failed, lost } = await endStep(name)
+    assert.deepEqual({ failed, lost }, { failed: [], lost: [] })
+  }
+
+  before(async () => {
+    release = await buildRelease(PREVIOUS_COMMIT, PREVIOUS_IMAGE)
+    rented = await openRentedServers({ newestEngine: true, images: [PREVIOUS_IMAGE] })
+    // The lab cannot reach Debian, so the servers have each image as if it had been built there.
+    for (const server of rented.servers) {
+      await server.docker('tag', IMAGE, STAGED_IMAGE)
+      await server.docker('tag', PREVIOUS_IMAGE, IMAGE)
+    }
+    const command = `printf '#!/srv/bin/sh\\nexec node ${release.cli} "$@"\\n' >/srv/bin/serfnode`
+    await rented.laptop.host.exec(['sh', '-ec', `${command}; chmod +x /srv/bin/serfnode`])
+  })
+  after(async () => {
+    console.table(costs)
+    await rented?.close()
+    await release?.remove()
+  })
+
+  test(`is deployed from a laptop with version ${PREVIOUS}, and takes orders and pictures`, async () => {
+    await shell('cp .env.example .env')
+    await rented.editSettings()
+    const logins = rented.servers.map((server) => `root@${publicAddress(server)}`)
+    await rented.follow(`serfnode host add --new shop ${logins.join(' ')}\nserfnode up`)
+    picture = JSON.parse(await shell(`${CURL}/api/pictures -d pixels`)).path
+    assert.equal(await shell(`${CURL}${picture}`), 'pixels')
+    assert.match(await shell(`${CURL}${picture} -X DELETE`, 22), /403/)
+    await shell('serfnode jobs run backup')
+    await untilProtected()
+    customer = await startOrdering(rented.laptop)
+    await assertUnnoticed('nothing')
+  })
+
+  test("keeps the cluster's ports off the public addresses", async () => {
+    for (const server of rented.servers)
+      for (const port of [7840, 7946, 7947]) {
+        const connect = `exec 3<>/dev/tcp/${publicAddress(server)}/${port}`
+        const { code } = await rented.laptop.host.tryExec(['bash', '-c', connect], {
+          timeoutMs: 1_000,
+        })
+        assert.notEqual(code, 0, `${server.name}:${port}`)
+      }
+  })
+
+  test('an upgrade of Serfnode costs no order', async () => {
+    await rented.laptop.host.exec(['rm', '/srv/bin/serfnode'])
+    await shell(`npm install -g --offline ${PACKAGE_FILE}; serfnode upgrade`)
+    const hosts = await shell('serfnode host ls')
+    assert.equal(hosts.match(new RegExp(`^h\\d +up .* ${VERSION} `, 'gm')).length, 3, hosts)
+    await assertUnnoticed(`upgrade from ${PREVIOUS}`)
+  })
+
+  test('an update of the code, the schema and a mounted file costs no order', async () => {
+    await shell(`sed -i s/Welcome/Hello/ app/web.py; sed -i 's/<h1>Shop/<h1>Tea/' static/index.html
+      echo 'query("ALTER TABLE orders ADD COLUMN IF NOT EXISTS note text")' >>app/migrate.py
+      serfnode up`)
+    assert.match(await shell(`${CURL}/api/greeting; ${CURL}`), /Hello.*<h1>Tea/s)
+    await shell(`serfnode exec db psql -U postgres -c 'SELECT note FROM orders LIMIT 1'`)
+    await assertUnnoticed('update')
+  })
+
+  test('a release that crashes is rolled back and reported, and costs no order', async () => {
+    await shell(`sed -i 's/^GREETING = .*/GREETING = misspelt/' app/web.py`)
+    assert.match(await shell('serfnode up', 1), /web was not updated.*NameError/s)
+    assert.match(await shell(`${CURL}/api/greeting`), /Hello/)
+    await untilMatch(rented.alerts, /rolled back/)
+    await assertUnnoticed('failed release')
+  })
+
+  for (const name of ['h1', 'h2', 'h3'])
+    test(`the loss of ${name} costs at most the orders since the database's last copy`, async () => {
+      await untilProtected()
+      const hasDatabase = (await findDatabase()) === name
+      const copyBegan = Date.now()
+      // Only to know the time of a copy. The power is cut when the next regular one is about half due.
+      await shell('serfnode volume copy db')
+      const count = (await customer.readStored()).length
+      await eventually(
+        async () => assert.equal((await customer.readStored()).length > count + 30, true),
+        { every: 1_000 },
+      )
+      await rented.lab.kill(name)
+
+      const isWhole = async () => {
+        assert.equal(await shell(`${CURL}${picture}`), 'pixels')
+        await shell(`${CURL}/api/orders`)
+      }
+      await untilMatch(rented.alerts, new RegExp(`${name} is (lost|unreachable)`))
+      await eventually(isWhole, { every: 1_000, within: FAILOVER_PATIENCE_MS })
+      const { lost } = await endStep(`loss of ${name}${hasDatabase ? ', with the database' : ''}`)
+      const unexpected = lost.filter(({ end }) => !hasDatabase || end < copyBegan)
+      assert.deepEqual(unexpected, [])
+      assert.notEqual(await findDatabase(), name)
+
+      await rented.boot(rented.lab.host(name))
+      await untilProtected()
+      assert.deepEqual((await endStep(`return of ${name}`)).lost, [])
+    })
+
+  test('the worker ships the orders, and the backup holds them', async () => {
+    const { item } = (await customer.readStored()).at(-1)
+    await untilEqual(
+      async () => (await customer.readStored()).find((order) => order.item === item).shipped,
+      true,
+    )
+    await shell('serfnode jobs run backup')
+    const dump = 'serfnode compose run --rm -T --no-deps backup pg_restore --file=- latest'
+    assert.match(await shell(dump), new RegExp(`\\t${item}\\t`))
+  })
+})
