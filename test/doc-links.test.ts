@@ -44,8 +44,9 @@ test('every link in the docs points to a file, and to a heading that it has', ()
   assert.deepEqual(broken, [])
 })
 
-test('the table of contents lists every page of the manual', () => {
-  const listed = ['docs/README.md', ...links('docs/README.md').map(({ file }) => file)]
+test('the tables of contents list every page of the manual', () => {
+  const contents = ['docs/README.md', 'docs/reference/README.md', 'docs/internals/README.md']
+  const listed = ['docs/README.md', ...contents.flatMap(links).map(({ file }) => file)]
   assert.deepEqual(
     filesBelow('docs', /\.md$/).filter((page) => !listed.includes(page)),
     [],

@@ -11,6 +11,28 @@ const shellCommands = (page: string): string[] =>
     .filter(([, language = '']) => /^(sh)?$/.test(language))
     .flatMap(([, , block = '']) => block.replace(/\\\n\s*/g, '').split('\n'))
 
+const MANUAL = [
+  'README.md',
+  ...readdirSync(join(root, 'docs'), { recursive: true, encoding: 'utf8' })
+    .filter((name) => name.endsWith('.md') && !name.startsWith('internals/'))
+    .map((name) => `docs/${name}`),
+]
+const read = (page: string): string => readFileSync(join(root, page), 'utf8')
+
+test('the manual has at most 28,000 words outside the reference', () => {
+  const guides = MANUAL.filter((page) => !page.startsWith('docs/reference/'))
+  const words = guides.flatMap((page) => read(page).trim().split(/\s+/)).length
+  assert.ok(words <= 28_000, `${words} words: move exact rules to docs/reference`)
+})
+
+test('only the page on upgrading has notes on older versions', () => {
+  const NOTE = /(?<!musl )\b(before|since|version|release) 1\.\d|\b1\.\d(\.\d)? or (older|later)/i
+  assert.deepEqual(
+    MANUAL.filter((page) => NOTE.test(read(page))),
+    ['docs/operate/upgrading.md'],
+  )
+})
+
 test('every node that the docs start has a restart policy, to survive a power loss', () => {
   const docs = readdirSync(join(root, 'docs'), { recursive: true, encoding: 'utf8' }).filter(
     (name) => name.endsWith('.md'),

@@ -1,5 +1,5 @@
 // Counts the services that can leave their host, in a folder that has one folder for each Compose
-// project. docs/guides/surviving-a-host.md has the method and the figures.
+// project. docs/data/surviving-a-host.md has the method and the figures.
 import { readdirSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { assessProject } from './assess-project.ts'

@@ -4,7 +4,7 @@ import { type FigureSection, SECTIONS } from './sections.ts'
 
 const INTRO = `# Figures
 
-Every measured figure of Serfnode. [Performance](../docs/operate/performance.md) has the headlines, and
+Every measured figure of Serfnode. [Performance](../docs/reference/performance.md) has the headlines, and
 [the method](method.md) has the machine and the commands. Bare Serf is a Serf agent without Serfnode.
 
 In the tables, 95 % of the samples are at or below the p95, max is the highest sample, and n is the number of

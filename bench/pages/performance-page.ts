@@ -35,7 +35,7 @@ const toRow = ({ results }: SavedResults, label: string, name: string): string[]
   return [label, formatValue(median, unit, decimals), peer]
 }
 
-/** Renders docs/operate/performance.md. */
+/** Renders docs/reference/performance.md. */
 export const renderPerformancePage = (saved: SavedResults): string => {
   const rows = HEADLINES.map(([label, name]) => toRow(saved, label, name))
   const { total, missed } = countTargets(saved.results)

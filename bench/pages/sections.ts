@@ -26,7 +26,7 @@ export const SECTIONS: readonly FigureSection[] = [
     title: 'Host failures and partitions',
     scenarios: ['host-killed', 'cuts', 'forgotten'],
     about:
-      'A partition counts as healed when every node lists all others again. [Failures](../docs/operate/failures.md) explains how nodes detect both.',
+      'A partition counts as healed when every node lists all others again. [Failures](../docs/reference/failures.md) explains how nodes detect both.',
   },
   { title: 'Packet loss and address changes', scenarios: ['loss', 'address'] },
   {
@@ -56,7 +56,7 @@ export const SECTIONS: readonly FigureSection[] = [
     title: 'Compose services on one host',
     scenarios: ['services', 'commands', 'down', 'ssh', 'dead-first-host', 'node-list'],
     about:
-      '[`serfnode up`](../docs/guides/compose-apps.md) and Docker Compose start the same file on one host. The command runs from the files of its package.',
+      '[`serfnode up`](../docs/deploy/compose-file.md) and Docker Compose start the same file on one host. The command runs from the files of its package.',
   },
   {
     title: 'Compose networks',
@@ -68,13 +68,13 @@ export const SECTIONS: readonly FigureSection[] = [
     title: 'Compose services on several hosts',
     scenarios: ['takeover', 'takeover-two', 'image-update', 'host-cost', 'hundred-hosts', 'growth'],
     about:
-      'Docker Swarm runs the same file as [Serfnode](../docs/guides/adding-hosts.md) in a second lab, with its default timeouts and `endpoint_mode: dnsrr`. All hosts share the CPUs of one machine.',
+      'Docker Swarm runs the same file as [Serfnode](../docs/operate/servers.md) in a second lab, with its default timeouts and `endpoint_mode: dnsrr`. All hosts share the CPUs of one machine.',
   },
   {
     title: 'Faults under a running app',
     scenarios: ['faults'],
     about:
-      '[Failures](../docs/operate/failures.md#faults-and-their-times) has the times of every fault.',
+      '[Failures](../docs/reference/failures.md#faults-and-their-times) has the times of every fault.',
     onlyTargets: true,
   },
   {
@@ -94,18 +94,18 @@ export const SECTIONS: readonly FigureSection[] = [
     title: 'Traffic between nodes on different hosts',
     scenarios: ['relay', 'shared'],
     about:
-      'The [proxy](../docs/nodes/discovery.md#ports-across-hosts) carries encrypted connections to ports that no host publishes. The [relay](../docs/operate/networking.md#the-relay) publishes the ports of a node that is already running. Both are compared with a port that Docker publishes. `all.ROLE` balances connections over all members of a role.',
+      'The [proxy](../docs/reference/discovery.md#ports-across-hosts) carries encrypted connections to ports that no host publishes. The [relay](../docs/reference/addresses-and-ports.md#the-relay) publishes the ports of a node that is already running. Both are compared with a port that Docker publishes. `all.ROLE` balances connections over all members of a role.',
   },
   {
     title: 'The dashboard',
     scenarios: ['page'],
     about:
-      '`serfnode open` shows the [dashboard](../docs/guides/dashboard.md). At 60 frames a second, a frame takes 17 ms.',
+      '`serfnode open` shows the [dashboard](../docs/operate/dashboard.md). At 60 frames a second, a frame takes 17 ms.',
   },
   { title: 'Rotating the gossip key', scenarios: ['keys'] },
   {
     title: 'Deploying with Ansible',
     scenarios: ['deploy'],
-    about: '[One command](../docs/operate/ansible.md) deploys three hosts.',
+    about: '[One command](../docs/nodes/ansible.md) deploys three hosts.',
   },
 ]

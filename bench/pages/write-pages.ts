@@ -14,7 +14,7 @@ export const FAILURES_PAGE = 'docs/reference/failures.md'
 export const renderPages = (results: SavedResults): Record<string, string> => ({
   'bench/figures.md': renderFiguresPage(results),
   'bench/method.md': renderMethodPage(results),
-  'docs/operate/performance.md': renderPerformancePage(results),
+  'docs/reference/performance.md': renderPerformancePage(results),
   [FAILURES_PAGE]: withFaultTimes(readFileSync(join(ROOT, FAILURES_PAGE), 'utf8'), results),
 })
 

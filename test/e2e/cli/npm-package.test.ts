@@ -33,7 +33,8 @@ git init -q
 git add -A
 git -c user.name=test -c user.email=test@localhost commit -qm all`
 
-const [FROM_CLONE = '', FROM_URL = ''] = snippet('../README.md', 'Install', 'sh').split('\n')
+const FROM_CLONE = snippet('../README.md', 'Install', 'sh').trim()
+const FROM_URL = snippet('reference/installation.md', 'The command', 'sh').trim()
 
 const HANDLER = `import type { Handlers } from 'serfnode'
 export default { 'query:last'(event) { return event.text } } satisfies Handlers`

@@ -7,7 +7,7 @@ import { openTwoHosts } from '../../support/lab/two-hosts.ts'
 import { openTutorial } from '../../support/tutorial.ts'
 
 describe('a reader with two hosts', { skip: noLab() }, () => {
-  let hosts
+  let hosts: Awaited<ReturnType<typeof openTwoHosts>>
   const tutorial = openTutorial('docs/tutorials/node-image.md', (line) => hosts.follow(line))
 
   before(async () => {

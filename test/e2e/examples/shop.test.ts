@@ -1,9 +1,12 @@
 // @test tier=proof needs=docker,pebble,newest-engine
 // The proof of the whole: examples/shop on rented servers, under a customer who never stops ordering.
-// It prints what each step has cost that customer.
+// What each step has cost that customer is saved in .cache/shop.json.
 
 import assert from 'node:assert/strict'
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
+import { CACHE } from '../../../scripts/setup/paths.ts'
 import { VERSION } from '../../../src/lib/version.ts'
 import { STAGED_IMAGE } from '../../../src/operations/upgrade/read-installation.ts'
 import { eventually, untilEqual, untilMatch } from '../../support/eventually.ts'
@@ -11,12 +14,13 @@ import { IMAGE } from '../../support/images.ts'
 import { PACKAGE_FILE } from '../../support/lab/laptop.ts'
 import { noLab } from '../../support/lab/requirements.ts'
 import { publicAddress } from '../../support/lab/server-networks.ts'
-import { buildRelease, RELEASE_COMMITS } from '../../support/released.ts'
+import { buildRelease, RELEASE_COMMITS, type Release } from '../../support/released.ts'
 import { startOrdering } from '../../support/shop/orders.ts'
 import {
   DOMAIN,
   FAILOVER_PATIENCE_MS,
   openRentedServers,
+  type RentedServers,
 } from '../../support/shop/rented-servers.ts'
 
 const [[PREVIOUS, PREVIOUS_COMMIT]] = RELEASE_COMMITS
@@ -26,10 +30,10 @@ const CURL = `curl -fsS --connect-timeout 5 https://${DOMAIN}`
 describe('the shop on three servers with a firewall, two interfaces and the newest engine', {
   skip: noLab(),
 }, () => {
-  let release
-  let rented
-  let customer
-  let picture
+  let release: Release
+  let rented: RentedServers
+  let customer: Awaited<ReturnType<typeof startOrdering>>
+  let picture: string
   const costs = {}
 
   const shell = (line, expectedCode) => rented.laptop.shell(line, expectedCode)
@@ -69,7 +73,7 @@ describe('the shop on three servers with a firewall, two interfaces and the newe
     await rented.laptop.host.exec(['sh', '-ec', `${command}; chmod +x /srv/bin/serfnode`])
   })
   after(async () => {
-    console.table(costs)
+    await writeFile(join(CACHE, 'shop.json'), JSON.stringify(costs, null, 2))
     await rented?.close()
     await release?.remove()
   })

@@ -87,3 +87,5 @@ export const openRentedServers = async ({ newestEngine = false, images = [] as s
     throw error
   }
 }
+
+export type RentedServers = Awaited<ReturnType<typeof openRentedServers>>

@@ -1,4 +1,4 @@
-# The variables of 2015; docs/operate/ansible.md says what each does.
+# The variables of 2015; docs/nodes/ansible.md says what each does.
 image_name: serfnode
 # remote_registry: registry.example.com:5000
 exposed_ports: []

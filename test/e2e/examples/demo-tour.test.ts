@@ -8,18 +8,7 @@ import { docker, tryDocker } from '../../support/docker.ts'
 import { normalizeOutput, ROOT, readTour, runDocCommand, snippet } from '../../support/docs.ts'
 import { untilEqual } from '../../support/eventually.ts'
 
-const GUIDE = readFileSync(join(ROOT, 'docs/getting-started.md'), 'utf8')
-
-/** The commands of the guide's sh block that contains `part`, without their comments. */
-const shBlock = (part: string): string[] => {
-  const blocks = [...GUIDE.matchAll(/```sh\n([\s\S]*?)```/g)]
-  const block = blocks.map(([, text = '']) => text).find((text) => text.includes(part))
-  assert.ok(block, `the guide has a block with ${part}`)
-  return block
-    .trimEnd()
-    .split('\n')
-    .map((line) => line.replace(/\s+# .*$/, ''))
-}
+const GUIDE = readFileSync(join(ROOT, 'examples/mysql-nginx/README.md'), 'utf8')
 
 const MY_NODE = join(ROOT, 'my-node')
 const DATA = 'serfnode-example-mysql-data'
@@ -49,7 +38,7 @@ const succeeds = async (command: string): Promise<string> => {
   return output
 }
 
-describe('the getting-started guide', () => {
+describe('the tour of the demo', () => {
   let isOurs = false
   before(async () => {
     const found = await findConflicts()
@@ -80,13 +69,6 @@ describe('the getting-started guide', () => {
     })
   }
 
-  test('shows the YAML that the example really has', () => {
-    const yml = readFileSync(join(ROOT, 'examples/mysql-nginx/web/serfnode.yml'), 'utf8')
-    for (const line of ['role: web', 'needs: [mysql]', 'image: serfnode-example-nginx']) {
-      assert.ok(GUIDE.includes(line) && yml.includes(line), line)
-    }
-  })
-
   test('builds and runs a node image, command by command', async () => {
     const commands = ['Build and start', 'Stop or remove a node'].flatMap((heading) =>
       snippet('nodes/running.md', heading, 'sh').trimEnd().split('\n'),
@@ -96,12 +78,12 @@ describe('the getting-started guide', () => {
   })
 
   test('provides the command on a host that has only Docker', async () => {
-    const commands = shBlock('/alias')
-    assert.match(await succeeds(commands.join('\n')), /mysql-/)
+    const commands = snippet('reference/installation.md', 'On a host that has only Docker', 'sh')
+    assert.match(await succeeds(commands), /mysql-/)
   })
 
   test('stops the demo and leaves nothing behind', async () => {
-    for (const command of shBlock('demo -- --stop')) await succeeds(command)
+    await succeeds('npm run demo -- --stop')
     assert.equal(await docker('ps', '-aq', '--filter', 'label=io.serfnode.cluster=demo'), '')
     assert.equal(await docker('volume', 'ls', '-q', '--filter', `name=^${DATA}$`), '')
   })
