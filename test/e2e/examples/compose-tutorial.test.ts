@@ -44,7 +44,7 @@ describe('a reader with a laptop and three servers', { skip: noLab() }, () => {
 
   test('gets a test alert, a dump, and the all-clear', async () => {
     assert.match(await tutorial.follow('alerts test'), /\.dump/)
-    assert.match(await rented.alerts(), /test/i)
+    assert.match(await rented.alerts(), /alerts from Serfnode arrive here/)
     await tutorial.repeat('what-if')
   })
 
@@ -59,7 +59,7 @@ describe('a reader with a laptop and three servers', { skip: noLab() }, () => {
     await untilMatch(rented.alerts, /h1 is (lost|unreachable)/)
     assert.match(await run('curl -s --connect-timeout 5 https://shop.example.com'), /<h1>Shop/)
     await tutorial.repeat('/api/orders', FAILOVER_PATIENCE_MS)
-    await untilMatch(rented.alerts, /writes/)
+    await untilMatch(rented.alerts, /a copy of shop_data was promoted/)
     await tutorial.follow('host rm h1')
     assert.doesNotMatch(await run('serfnode host ls'), /^h1 /m)
   })
