@@ -82,19 +82,40 @@ export const upProject = async (
   showResult?: (services: ServiceView[], urls: readonly UrlView[]) => Promise<void>,
 ): Promise<ServiceView[]> => {
   const prepared = await prepareUp(project, selectUpServices(project, options), options, context)
-  const { services, failure, summary } = await applyUp(prepared, options, context)
-  if (!context.err.hidesProgress) for (const line of summary) context.err.line(printable(line))
-  if (failure) throw failure
   const canFailOver = prepared.cluster.hosts.length > 1 && options.start !== false
-  if (canFailOver && services.some(({ mounts }) => mounts?.some(({ copy }) => copy))) {
-    const { awaitCopies } = await import('../mounts/await-copies.ts')
-    await awaitCopies(services, prepared, context)
-  }
-  const urls = await confirmUrls(prepared, options, context)
+  const { services, urls } = await deployAndConfirm(prepared, canFailOver, options, context)
   if (showResult) await showResult(services, urls)
   else printUrls(urls, context)
   if (canFailOver) await reportRisks(prepared.host, context)
   return services
+}
+
+/** Ctrl-C ends only the waiting once the hosts have the specs, which silence would not suggest. */
+const deployAndConfirm = async (
+  prepared: PreparedUp,
+  canFailOver: boolean,
+  options: UpOptions,
+  context: OperationContext,
+): Promise<{ services: ServiceView[]; urls: readonly UrlView[] }> => {
+  const [{ name }, serfnode] = [prepared.project, commandPrefix(context)]
+  let afterInterrupt: string | undefined
+  try {
+    const { services, failure, summary } = await applyUp(prepared, options, context, () => {
+      afterInterrupt = `the hosts go on deploying ${name}; see how far they are: ${serfnode} ps`
+    })
+    if (!context.err.hidesProgress) for (const line of summary) context.err.line(printable(line))
+    if (failure) throw failure
+    afterInterrupt = `${name} is deployed, and the hosts finish the rest by themselves; see: ${serfnode} ps`
+    if (canFailOver && services.some(({ mounts }) => mounts?.some(({ copy }) => copy))) {
+      const { awaitCopies } = await import('../mounts/await-copies.ts')
+      await awaitCopies(services, prepared, context)
+    }
+    return { services, urls: await confirmUrls(prepared, options, context) }
+  } catch (error) {
+    if (context.signal.aborted && afterInterrupt)
+      context.err.line(printable(`stopped waiting; ${afterInterrupt}`))
+    throw error
+  }
 }
 
 export const selectUpServices = (project: LoadedProject, { services, deps }: UpOptions): string[] =>
@@ -181,13 +202,17 @@ const reportProtection = async (
     context.err.line(printable(line))
 }
 
-/** A take-over that fails or is interrupted rejects, once Compose has the project back. */
+/**
+ * A take-over that fails or is interrupted rejects, once Compose has the project back. For any other
+ * `up`, `onCommitted` is called when the hosts would go on without this command.
+ */
 export const applyUp = async (
   prepared: PreparedUp,
   options: ApplyOptions,
   context: OperationContext,
+  onCommitted?: () => void,
 ): Promise<UpResult> => {
-  if (!prepared.takesOver) return storeAndAwait(prepared, options, context)
+  if (!prepared.takesOver) return storeAndAwait(prepared, options, context, onCommitted)
   const { takeOverProject } = await import('../take-over/take-over-project.ts')
   const deploy = async (signal: AbortSignal, onStored: () => void): Promise<UpResult> => {
     const result = await storeAndAwait(prepared, options, { ...context, signal }, onStored)

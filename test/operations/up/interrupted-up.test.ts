@@ -1,0 +1,37 @@
+import assert from 'node:assert/strict'
+import { describe, type TestContext, test } from 'node:test'
+import { serfnode } from '../../cli/harness.ts'
+import { ingressView } from '../../views/ingress-fixture.ts'
+import { openRoutedHost, routed } from './routes/routed-host.ts'
+
+/** Ctrl-C comes with the first listing of the hosts, before or after the specs are stored. */
+const interrupt = async (t: TestContext, when: 'before' | 'after'): Promise<string> => {
+  const { host, write } = await openRoutedHost(t)
+  write('compose.yaml', `name: shop\nservices:\n${routed('web', 'a.test')}`)
+  const stop = new AbortController()
+  Object.defineProperty(host.placement, 'ingress', {
+    enumerable: true,
+    get: () => {
+      const isStored = host.posts.some((post) => post.startsWith('/v1/projects/shop/up'))
+      if (isStored || when === 'before') stop.abort()
+      return ingressView(['starting'])
+    },
+  })
+  const { code, stderr } = await serfnode(['up'], {
+    cwd: host.context().cwd,
+    docker: async () => host.docker,
+    signal: stop.signal,
+  })
+  assert.equal(code, 130, stderr)
+  return stderr
+}
+
+describe('an interrupted up', () => {
+  test('says that the project is deployed, if it was waiting for the proxies', async (t) => {
+    assert.match(await interrupt(t, 'after'), /^stopped waiting; shop is deployed.* serfnode ps$/m)
+  })
+
+  test('promises nothing before the hosts have the services', async (t) => {
+    assert.doesNotMatch(await interrupt(t, 'before'), /stopped waiting/)
+  })
+})
