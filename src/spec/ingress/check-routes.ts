@@ -96,7 +96,8 @@ export const findPublishedPort = (
     ({ port, protocol }) => protocol === 'tcp' && ports.includes(port),
   )?.port
 
-export const MOVE_INGRESS = 'move ingress with: serfnode host set ingress_ports=8080,8443'
+export const MOVE_INGRESS =
+  'take every site of the cluster off ports 80 and 443, where visitors and certificate authorities expect it: serfnode host set ingress_ports=8080,8443'
 
 export const describeIngressPort = (port: number): string =>
   `ingress has port ${port} while any route exists; publish another, or ${MOVE_INGRESS}`
