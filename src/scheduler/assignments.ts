@@ -131,7 +131,7 @@ const findStartBlockers = (
 ): string[] | undefined => {
   const { service } = slot
   const local = slot.claimants.find(({ host }) => host === self)
-  if (local?.claim.phase === 'suspended') return ['the state of the other hosts']
+  if (local?.claim.phase === 'suspended') return ['the other hosts to report whether they run it']
   if (local?.claim.phase !== 'active') return undefined
   const { report } = local.claim
   const hasRun = report?.version === service.spec.version && report.hasRun

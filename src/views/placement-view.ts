@@ -100,7 +100,7 @@ const findWarnings = (id: string, host: HostRecord, view: ClusterView): string[]
 const describeSlowDrains = (host: HostRecord, view: ClusterView): string[] =>
   listSlowDrains(view, host).map(
     ({ replicaId, awaited }) =>
-      `an old container of ${replicaKeyOfId(replicaId)} waits for the router of ${awaited.join(', ')} to drop it`,
+      `an old container of ${replicaKeyOfId(replicaId)} waits for the router of ${awaited.join(', ')} to stop sending it requests`,
   )
 
 const listWarnings = ({ ports, network, warnings = [], ...health }: HostRecord): string[] => [

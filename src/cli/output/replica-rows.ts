@@ -5,7 +5,7 @@ import type { VersionView } from '../../views/replica-details.ts'
 import { hostState, type Machines } from '../../views/text/machines.ts'
 import { formatRelease } from '../../views/text/release-id.ts'
 import { replicaName } from '../../views/text/replica-labels.ts'
-import { formatChildReason } from '../../views/text/task-reason.ts'
+import { formatChildReason, formatWaits } from '../../views/text/task-reason.ts'
 import { formatImage } from './node-table.ts'
 
 /** A replica as `ps` lists it, in the table and in JSON. What is not known is absent. */
@@ -88,7 +88,7 @@ const describeSuccessor = (
   const { status, waitingFor } = successor
   const progress = status
     ? formatChildReason(status, nowMs) || describeStart(taskState(status))
-    : waitingFor && `waits for ${waitingFor.join(', ')}`
+    : waitingFor && `waits for ${formatWaits(waitingFor)}`
   const change = changes.filter(Boolean).join(' and ') || 'update'
   return `pending ${change}${progress ? `: ${progress}` : ''}`
 }

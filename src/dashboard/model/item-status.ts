@@ -7,6 +7,7 @@ import { isProblem, type StatusLevel } from '../../history/timeline.ts'
 import { joinHostPort } from '../../lib/net.ts'
 import { CRASH_LOOP, taskState, UNKNOWN } from '../../spec/task/task-state.ts'
 import { listOverloads } from '../../views/text/machines.ts'
+import { formatWaits } from '../../views/text/task-reason.ts'
 import { type ClusterData, getPeerPort, hostToQuery, isAlive } from '../cluster-data.ts'
 import { toRootCause } from '../plain-text.ts'
 import type { DashboardItem } from '../protocol.ts'
@@ -102,7 +103,7 @@ export const containerItemStatus = (
     )?.[1]
     return {
       level: advice ? 'warn' : 'busy',
-      state: `${statePhrase(state)}${state === 'waiting' ? '' : ', and waits'} for ${waiting_for.join(', ')}`,
+      state: `${statePhrase(state)}${state === 'waiting' ? '' : ', and waits'} for ${formatWaits(waiting_for)}`,
       since,
       steps: toSteps(advice),
     }

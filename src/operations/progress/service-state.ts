@@ -36,7 +36,7 @@ export const describeServiceState = (service: ServiceView): string => {
   )
   if (waiting.length > 0) return `waits for ${waiting.join(', ')}`
   if (service.awaited_routers)
-    return `waits for the router of ${service.awaited_routers.join(', ')} to drop an old container`
+    return `waits for the router of ${service.awaited_routers.join(', ')} to stop sending requests to an old container`
   if (service.run !== undefined) return describeRun(service)
   return `${trouble ? 'rolling back' : state}${wanted > 1 ? `, ${describeProgress(service)}` : ''}`
 }

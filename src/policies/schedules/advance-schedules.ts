@@ -144,12 +144,19 @@ const placeRun = (serviceKey: string, view: ClusterView): RunPlacement => {
   return { host, reason, obstacle: unmet.length > 0 ? `waits for ${unmet.join(', ')}` : undefined }
 }
 
+const describeSuspension = (replicas: number): string =>
+  replicas === 0
+    ? 'it is suspended, because it has 0 replicas; to resume its schedule, give it one with serfnode scale'
+    : 'it is suspended, because it was only created; to start its schedule: serfnode up'
+
 /** Asks for a run after the one in progress, and returns its planned time. Throws SchedulerError. */
 export const requestRun = (table: Table, view: ClusterView, serviceKey: string): number => {
   const { spec, deleting } = view.state.services.get(serviceKey) ?? {}
   if (!spec?.schedule || deleting)
     throw new SchedulerError('not-found', `there is no scheduled job ${serviceKey}`)
-  const obstacle = isSuspended(spec) ? 'it is suspended' : placeRun(serviceKey, view).obstacle
+  const obstacle = isSuspended(spec)
+    ? describeSuspension(spec.replicas)
+    : placeRun(serviceKey, view).obstacle
   if (obstacle) throw new SchedulerError('conflict', `cannot run ${serviceKey} now: ${obstacle}`)
   const record = view.state.schedules.get(serviceKey)
   if (record?.nextAt === undefined)

@@ -75,7 +75,7 @@ const handedOver: HoldRule = ({ state, replica, hostId, custody }) => {
     (name) => findOpenHandover(state, name, hostId) ?? [],
   )
   return (
-    open && { awaits: 'its volumes to be exchanged', stops: true, advice: custody.errors[open.id] }
+    open && { awaits: 'its data to be put in place', stops: true, advice: custody.errors[open.id] }
   )
 }
 
@@ -87,8 +87,8 @@ const inMinority: HoldRule = ({ state, liveness, replica, hostId, custody }) => 
     replica,
   ).find(({ volumes }) => findBindingPolicy(state, hostId, volumes)?.failover)
   if (!transfer || isAccepted(state, hostId, transfer.volumes)) return undefined
-  const advice = `they may take over with its standby copy; if you know that they are off: ${toAcceptCommand(transfer.volumes)}`
-  return { awaits: 'more than half of the hosts', stops: true, advice }
+  const advice = `the others may take over with its standby copy; if you know that they are off: ${toAcceptCommand(transfer.volumes)}`
+  return { awaits: 'more than half of the hosts to be reachable', stops: true, advice }
 }
 
 const toAcceptCommand = (volumes: readonly DataVolume[]): string =>
@@ -161,7 +161,9 @@ const unsyncedHolder: HoldRule = ({ state, liveness, replica, hostId, custody })
   const mustWait = policies.some(
     ({ failover }) => state.hosts.get(hostId)?.isSyncing || (failover && isOutnumbered),
   )
-  return mustWait ? { awaits: 'the state of the other hosts', stops: false } : undefined
+  return mustWait
+    ? { awaits: 'the other hosts to report whether they have newer data', stops: false }
+    : undefined
 }
 
 /** A copy that is no longer renewed may have been promoted too, and no series names its host. */
@@ -175,7 +177,7 @@ const unsyncedBesideCopy: HoldRule = ({ state, replica, hostId, custody }) => {
     ),
   ]
   return others.some((id) => !asked.includes(id))
-    ? { awaits: 'the state of the other hosts', stops: false }
+    ? { awaits: 'the other hosts to report whether they have newer data', stops: false }
     : undefined
 }
 
@@ -193,7 +195,7 @@ const decidedHandover: HoldRule = ({ replica, custody }) => {
   const [decided] = concerning(custody.promotions ?? [], replica)
   return (
     decided && {
-      awaits: 'its volumes to be exchanged',
+      awaits: 'its data to be put in place',
       stops: false,
       advice: custody.errors[decided.id],
     }

@@ -94,7 +94,12 @@ const toBinding = (slot: Slot, state: ClusterState, liveness: LivenessMap): RunB
   if (target) return { number, ...target }
   if (!owner) return { number, reason: blocked ?? 'no host that fits was ready' }
   if (isDown(liveness.get(owner.host))) {
-    return { number, reason: blocked ?? `waits for ${hostName(state, owner.host)} to be fenced` }
+    return {
+      number,
+      reason:
+        blocked ??
+        `waits for ${hostName(state, owner.host)}, which is unreachable and may still run it`,
+    }
   }
   // Like any replica, it stays on a drained host while no other host can take it.
   return blocked !== undefined && owner.eviction?.code !== 'drained'

@@ -98,7 +98,8 @@ export const findRunBlockers = (
   dependencies: DependencyChecker,
 ): readonly string[] => {
   const { service, owner, claimants } = slot
-  if (isSyncing(view) || owner?.claim.phase !== 'active') return ['the state of the other hosts']
+  if (isSyncing(view) || owner?.claim.phase !== 'active')
+    return ['the other hosts to report whether they run it']
   const isElsewhere = claimants.some(
     (other) => other.host !== view.self && mayStillRun(slot, other, view),
   )

@@ -6,6 +6,7 @@ import { CRASH_LOOP, UNKNOWN } from '../../spec/task/task-state.ts'
 import type { HostView, ReplicaView } from '../placement-view.ts'
 import type { ServiceView } from '../service-view.ts'
 import { formatRelease } from '../text/release-id.ts'
+import { formatWaits } from '../text/task-reason.ts'
 import { type DiagnosisInput, hostFaultId, type LinkedFault } from './problem.ts'
 import { diagnoseReplica, isHostReporting } from './replica-diagnosis.ts'
 
@@ -105,7 +106,7 @@ const findFailing = (
     return { state, detail: stuck, hosts: candidates.filter(isImpaired) }
   }
   if (!status || clock - Date.parse(status.since) < START_LIMIT_MS) return undefined
-  const wait = status.waiting_for && `waits for ${status.waiting_for.join(', ')}`
+  const wait = status.waiting_for && `waits for ${formatWaits(status.waiting_for)}`
   return { state, detail: wait ?? 'it has been starting for more than 10 minutes', hosts: [] }
 }
 

@@ -1,15 +1,20 @@
 import type { DeepReadonly } from '../../lib/described-schemas.ts'
+import { ITS_RECORD } from '../../spec/task/task-state.ts'
 import { formatAge } from '../../spec/units.ts'
 import type { ReportedChild } from '../node-status.ts'
 
 type Task = DeepReadonly<ReportedChild>
+
+/** Commands of 1.7 compare `ITS_RECORD`, so nodes keep sending it. */
+export const formatWaits = (waitingFor: readonly string[]): string =>
+  waitingFor.map((what) => (what === ITS_RECORD ? 'its host to start it' : what)).join(', ')
 
 /** Why a child is in its state, and when it will be retried. */
 export const formatChildReason = (child: Task, nowMs: number): string => {
   const { next_try, waiting_for, warnings, health } = child
   const retryInMs = next_try === undefined ? Number.NaN : Date.parse(next_try) - nowMs
   const parts = [
-    waiting_for && waiting_for.length > 0 ? `waits for ${waiting_for.join(', ')}` : '',
+    waiting_for && waiting_for.length > 0 ? `waits for ${formatWaits(waiting_for)}` : '',
     formatLastExit(child, nowMs),
     health?.status === 'unhealthy' ? formatUnhealthy(health, nowMs) : '',
     health?.status === 'starting' ? 'its health check has not succeeded yet' : '',

@@ -40,3 +40,9 @@ test('the last line of a stopped child is not shown as the reason', () => {
   const status = toTaskStatus({ ...child('a'), ...stopped }, NOW)
   assert.equal(formatChildReason(status, NOW), 'stopped manually')
 })
+
+test('a job that waits for its record is shown as waiting for its host', () => {
+  const decision = { state: 'waiting' as const, waitingFor: ['its run to be recorded'] }
+  const status = toTaskStatus({ ...child('a'), decision, warnings: [] }, NOW)
+  assert.equal(formatChildReason(status, NOW), 'waits for its host to start it')
+})

@@ -81,8 +81,8 @@ describe('a drain', () => {
     assert.deepEqual(shown(), ['updating'])
     change('h1', { endpoints: [drainingEndpoint('a', true)] })
     assert.deepEqual(shown(), [
-      'an old container of shop/web/1 waits for the router of h3 to drop it',
-      'waits for the router of h3 to drop an old container',
+      'an old container of shop/web/1 waits for the router of h3 to stop sending it requests',
+      'waits for the router of h3 to stop sending requests to an old container',
     ])
   })
 })
