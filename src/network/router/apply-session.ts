@@ -83,14 +83,14 @@ const startExec = (docker: Pick<Docker, 'execStream'>, name: string, signal: Abo
 
 const describeEnd = (code: string | undefined, startedAt: number): string =>
   code === undefined
-    ? `it did not finish, after ${Math.round((performance.now() - startedAt) / 1000)} s`
+    ? `it did not finish in ${Math.round((performance.now() - startedAt) / 1000)} s`
     : `exit code ${code}`
 
 /** `end` is the reason if the script has printed none. */
 const toError = (name: string, output: string, end: string): NetworkError => {
   const lines = output.split('\n').filter((line) => line && !/^(key|tunnel-problem) /.test(line))
   const [reason = end] = lines
-  return new NetworkError('router', `apply the configuration in ${name}: ${reason}`, {
+  return new NetworkError('router', `${name} could not be configured: ${reason}`, {
     retryable: true,
   })
 }

@@ -42,7 +42,7 @@ export const connectRouter = async (
       await docker.connectNetwork(dockerId, router.Id, addresses)
     } catch (error) {
       failed.add(network)
-      problems.push(`it cannot join the network ${name}: ${describeError(error)}`)
+      problems.push(`the router cannot join the network ${name}: ${describeError(error)}`)
     }
   }
 

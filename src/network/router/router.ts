@@ -80,7 +80,8 @@ export const openRouter = (options: RouterOptions): Router => {
     sent.files = files
     const publicKey = /^key (.+)$/m.exec(output)?.[1]
     const tunnelProblem = /^tunnel-problem (.*)$/m.exec(output)?.[1]
-    if (tunnelProblem !== undefined) problems.push(`its tunnel does not work: ${tunnelProblem}`)
+    if (tunnelProblem !== undefined)
+      problems.push(`the tunnel to other hosts does not work: ${tunnelProblem}`)
     setStatus({
       applied: config,
       ...(publicKey !== undefined && { publicKey }),
@@ -133,4 +134,4 @@ export const openRouter = (options: RouterOptions): Router => {
 const startOf = ({ Id, State }: ContainerInspect): string => `${Id} ${State.StartedAt}`
 
 const describeProblem = (reason: string): string =>
-  `the router of this host's networks is not fully configured: ${reason}`
+  `Compose networks may not work on this host: ${reason}; the host keeps trying; if this lasts, run: serfnode doctor`

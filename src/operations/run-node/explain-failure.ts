@@ -33,7 +33,7 @@ export const explainStartFailure = async (
 ): Promise<CommandError> => {
   const phase = result.type === 'timeout' ? (await fetchNodeStatus(docker, id))?.phase : undefined
   const notUpYet =
-    phase === undefined ? 'it has not come up yet' : `it has not come up yet (phase: ${phase})`
+    phase === 'joining' ? 'it has not joined its cluster yet' : 'it is still starting'
   const [reason = notUpYet] = result.type === 'timeout' ? result.warnings : []
   if (result.type === 'exited' || result.warnings.length === 0) {
     context.err.line('the last lines of its log:')

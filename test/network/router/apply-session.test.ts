@@ -47,7 +47,10 @@ test('changes that follow each other share an exec, which ends after 3 s', async
 
 test("a failure has the script's reason, and the next change gets a new exec", async () => {
   const { execs, session } = openSession(['key abc\nUnbound did not reload\n\n#exit 1\n'], OK)
-  await assert.rejects(session.apply('a\n'), /in router: Unbound did not reload$/)
+  await assert.rejects(
+    session.apply('a\n'),
+    /router could not be configured: Unbound did not reload$/,
+  )
   await session.apply('a\n')
   assert.equal(execs.length, 2)
 })
