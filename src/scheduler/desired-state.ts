@@ -175,7 +175,8 @@ export const planUpdate = (
   }
   const dataLoss = checkDataLoss(serviceKey, next, view)
   if (dataLoss) {
-    const hint = 'to place it from scratch: serfnode down, then serfnode up'
+    const hint =
+      'to place it from scratch, which stops the whole project: serfnode down, then serfnode up'
     throw new SchedulerError('conflict', `${dataLoss}; ${hint}`)
   }
 

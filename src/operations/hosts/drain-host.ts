@@ -45,7 +45,7 @@ const copyRemainingData = async (
   await takeLastCopies({ local, placement }, isOnHost, context)
   const volumes = listUncopied(placement, host.id)
   if (volumes.length > 0) {
-    const note = `only on ${host.name}, without a standby copy: ${listVolumes({ volumes })}; the drain has taken no last copy`
+    const note = `only on ${host.name}, without a standby copy: ${listVolumes({ volumes })}; that data is unavailable while ${host.name} is off`
     context.err.line(printable(note))
   }
   const copied = placement.custody?.standbys.filter(isOnHost).flatMap(({ services }) => services)

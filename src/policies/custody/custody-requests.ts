@@ -37,7 +37,7 @@ export const createCustodyRequests = (
       if (context.own().moves.some((move) => move.id === id && move.phase === 'committing'))
         throw new SchedulerError(
           'conflict',
-          'that move has made its last pass, and can only be finished',
+          'that move has copied everything, and can only be finished; move the service back afterwards',
         )
       if (!tasks.isActive(id)) throw new SchedulerError('conflict', 'that move is not under way')
       cancelled.add(id)

@@ -58,7 +58,7 @@ export const findFailoverObstacle = (
   const failover = findStandbyPolicy(state, volumes)?.failover
   if (!failover || !copy) return undefined
   const name = hostName(state, from)
-  const byHand = `if ${name} is lost, run: serfnode promote ${listUsers(state, volumes)[0]}`
+  const byHand = `if ${name} will not come back, give up the writes since the copy: serfnode promote ${listUsers(state, volumes)[0]}`
   if (liveness.get(from) === 'unattended')
     return `the service still runs on ${name}, whose node is stopped; start that node`
   if (quorumMargin(withoutHost(view, from).liveness) <= 0)

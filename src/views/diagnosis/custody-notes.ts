@@ -20,16 +20,18 @@ export const listVolumes = ({ volumes }: { volumes: readonly string[] }): string
 
 export const isUnderWay = ({ phase }: MoveView): boolean => phase !== 'done' && phase !== 'failed'
 
+const describeFirstPass = ({ sent_bytes = 0, total_bytes = 0 }: MoveView): string => {
+  const [sent, total] = [Math.round(sent_bytes / 1e6), Math.round(total_bytes / 1e6)]
+  return sent > 0 && total > 0 ? `copying, ${sent} of about ${total} MB` : 'copying'
+}
+
 export const describeMove = (move: MoveView, placement: Hosts): string => {
-  const { phase, pass = 1, sent_bytes = 0, total_bytes = 0 } = move
+  const { phase, pass = 1 } = move
   const { fetching = [] } = placement.hosts.find(({ id }) => id === move.to) ?? {}
   const steps: Partial<Record<MoveView['phase'], string>> = {
     checking: fetching.length > 0 ? `fetching ${fetching.join(', ')}` : 'checking room and images',
-    copying:
-      pass > 1
-        ? `copying what has changed, pass ${pass}`
-        : `copying, ${Math.round(sent_bytes / 1e6)} of about ${Math.round(total_bytes / 1e6)} MB`,
-    stopping: 'stopped for the last pass',
+    copying: pass > 1 ? `copying what has changed, round ${pass}` : describeFirstPass(move),
+    stopping: 'stopped, to copy the last changes',
   }
   const state = `moving to ${nameOfHost(placement, move.to)}: ${steps[phase] ?? 'handing over'}`
   return move.error ? `${state}; ${move.error}` : state

@@ -82,7 +82,7 @@ describe('host rm', () => {
   test('names the volumes of a project that is down, also with --yes', async (t) => {
     const host = await stockLostHost(t, [data, { ...data, name: 'elsewhere', host: 'h2' }])
     const { stderr } = await host.command('host rm h1')
-    assert.match(stderr, /with h1 go: shop_data \(shop\/db, no copy\)\n/)
+    assert.match(stderr, /gives up these volumes on h1: shop_data \(shop\/db, no copy\)\n/)
     assert.doesNotMatch(stderr, /no service waits/)
     assert.match(await host.succeed('host rm h1 --yes'), /^gone with h1: shop_data /m)
   })
@@ -120,7 +120,10 @@ describe('host rm', () => {
   test('tells replaced data that still has its name from the current data', async (t) => {
     const handovers = [{ ...transfer, installed: true, kept: [{ host: 'h1', name: 'shop_data' }] }]
     const host = await stockLostHost(t, [data], { handovers })
-    await host.refuses('host rm h1', /go: shop_data \(its data from before it was replaced\)/)
+    await host.refuses(
+      'host rm h1',
+      /these volumes on h1: shop_data \(its data from before it was replaced\)/,
+    )
   })
 
   test('says which have a copy, and names the copies that the host has itself', async (t) => {

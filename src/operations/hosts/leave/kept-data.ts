@@ -82,9 +82,7 @@ export const describeKeptData = (kept: readonly KeptData[], host: string): strin
     `kept on ${host}, beside its images:`,
     ...kept.map(({ type, name, content }) => `  ${type} ${name}: ${content}`),
     ...(has('volume')
-      ? [
-          'without their anchors, the volumes of services are no longer safe from docker volume prune',
-        ]
+      ? ['Serfnode no longer protects these volumes from docker volume prune']
       : []),
     'to use it: a new cluster on that machine starts on what is listed as the data of a service or project; for copies and older data, see docs/operate/uninstalling.md',
     `to delete data for good, on that machine: ${deletions.filter(Boolean).join(', or ')}`,

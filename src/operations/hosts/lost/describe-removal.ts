@@ -21,7 +21,7 @@ export const describeRemoval = (plan: RemovalPlan, wording: PlanWording): string
     ...effects.map((effect) => describeEffect(effect, plan, wording)),
     wording.replacement &&
       `${wording.replacement} takes its place${labels && `, with the labels ${labels}`}`,
-    data && `with ${lost.name} go: ${data}`,
+    data && `the cluster gives up these volumes on ${lost.name}: ${data}`,
     effects.length === 0 && !data && 'no service waits for its data',
     has('empty', 'lose-volume') &&
       `to restore a volume from a backup, best before the removal: ${wording.serfnode} volume import PROJECT/SERVICE ARCHIVE`,

@@ -63,7 +63,10 @@ export const createAnchorKeeper = (options: AnchorKeeperOptions) => {
     const delayMs = failure ? RETRY_MS : next.volumes.size > 0 ? RESYNC_MS : NEVER
     checkAt = Math.min(isCheck ? NEVER : checkAt, now() + delayMs)
     if (failure || isCheck)
-      options.onProblem(failure && `do not prune volumes, as an anchor has failed: ${failure}`)
+      options.onProblem(
+        failure &&
+          `do not prune volumes, as a container that protects them from it has failed: ${failure}`,
+      )
   }
 
   const catchUp = async (): Promise<void> => {
