@@ -88,7 +88,7 @@ const untilClosed = async (
   const isClosed = path?.ports.some(
     ({ use, result }) => use === 'peer-channel' && result !== 'open',
   )
-  return isClosed ? { problem: 'its peer channel does not answer' } : new Promise(() => {})
+  return isClosed ? { problem: 'its node cannot be reached from this host' } : new Promise(() => {})
 }
 
 type ListedHost = Awaited<ReturnType<typeof listKnownHosts>>[number]

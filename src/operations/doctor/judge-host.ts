@@ -1,3 +1,4 @@
+import { withHostState } from '../../views/diagnosis/problem-title.ts'
 import { isHostReporting } from '../../views/diagnosis/replica-diagnosis.ts'
 import { isNewerVersion } from '../base-image/build-identity.ts'
 import { failed, isFailed, ok, unchecked, type Verdict, warning } from './finding.ts'
@@ -43,7 +44,7 @@ export const judgeNode = (observation: Observation, portsFix: string | undefined
     return failed(detail, loadFix ?? `on ${host.name}, see: docker info`)
   }
   if (!isHostReporting(host)) {
-    const summary = diagnosis?.summary ?? `${host.name} is unreachable`
+    const summary = diagnosis ? withHostState(diagnosis.summary) : `${host.name} is unreachable`
     return failed(summary, portsFix ?? diagnosis?.advice ?? status)
   }
   if (!engine.value)

@@ -21,7 +21,7 @@ export const requireRelease = (
   if (twins.length > 0) {
     throw new CommandError(
       'conflict',
-      `a partition has given ${service} several releases ${name}`,
+      `${service} has several releases ${name}, from hosts that could not reach each other`,
       {
         hint: `name one of them: ${list(twins)}`,
       },

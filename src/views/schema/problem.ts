@@ -10,7 +10,7 @@ const StepSchema = v.strictObject({
 
 const faultEntries = {
   id: describedString('Stays the same for as long as the problem lasts.'),
-  kind: describedString('Such as `host-lost` or `crash-loop`. Later releases may add kinds.'),
+  kind: describedString('Such as `host-lost` or `crash-loop`. Later versions may add kinds.'),
   severity: described(
     v.picklist(['critical', 'warning']),
     '`critical`: a service has no working replica, or an expired certificate.',

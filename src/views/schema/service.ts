@@ -77,7 +77,7 @@ export const ProjectServiceSchema = v.strictObject({
   networks: v.optional(
     described(
       v.array(v.string()),
-      'Its Compose networks. Absent on the network that the services of older releases share.',
+      'Its Compose networks. Absent on the network that services deployed by older versions of Serfnode share.',
     ),
   ),
   mounts: v.optional(described(v.array(MountSchema), 'Its bind mounts.')),

@@ -200,7 +200,7 @@ describe('serfnode doctor', { skip: noLab() }, () => {
   test('reports a dead host as failed, and its own checks as not made', async () => {
     await lab.kill('h2')
     await untilFindings(1, {
-      'h2 node': /^failed: h2 is lost; switch h2 on/,
+      'h2 node': /^failed: h2 is unreachable; switch h2 on/,
       'h2 load': /^unchecked/,
     })
   })

@@ -108,7 +108,7 @@ export const healthyCluster = (size: number) => {
     Object.assign(peer(from, to), { isAnswering: false, largestPing: 0 })
   }
   const hide = (id: string): void => {
-    Object.assign(host(id), withoutProbes('its peer channel does not answer'))
+    Object.assign(host(id), withoutProbes('its node cannot be reached from this host'))
   }
   const kill = (id: string): void => {
     for (const other of ids.filter((each) => each !== id)) {
