@@ -38,7 +38,7 @@ import { type ClusterState, hostName } from './state.ts'
 import { explainLostVolumes, explainOrphans } from './volumes/lost-volumes.ts'
 
 export const NO_QUORUM = 'needs more than half of the hosts to be reachable (on_cut: majority)'
-const MOVING_DATA_HINT = 'see "Moving a service with its data" in docs/guides/data.md'
+const MOVING_DATA_HINT = 'see docs/data/moving.md'
 const MAX_LISTED_REJECTIONS = 5
 
 type PlacementContext = {

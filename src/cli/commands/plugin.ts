@@ -16,7 +16,7 @@ const systemOption = () => option('--system', 'for all users of this machine; ne
 const assertOutsideImage = (): void => {
   if (!isInImage()) return
   throw new CommandError('usage', "a command in a container cannot change the machine's plugins", {
-    hint: 'install the command with Node.js, as in docs/getting-started.md',
+    hint: 'install the command with Node.js, as in docs/reference/installation.md',
   })
 }
 

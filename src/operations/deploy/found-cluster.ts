@@ -36,7 +36,7 @@ export const foundCluster = async (
   assertClusterName(name)
   if (findImageSources() === undefined) {
     throw new CommandError('usage', 'the command inside an image cannot found a cluster', {
-      hint: 'install the command with npm: docs/guides/adding-hosts.md',
+      hint: 'install the command with npm: docs/reference/installation.md',
     })
   }
   await withMachines(logins, context, async (given, failures) => {

@@ -1,5 +1,5 @@
 // What `up` does about bind mounts: it looks at the paths on this machine and on the hosts, decides
-// what each replica mounts, and sends what the hosts lack. docs/guides/project-files.md has the rules.
+// what each replica mounts, and sends what the hosts lack. docs/reference/mounts-and-secrets.md has the rules.
 
 import { toHostEngines } from '../../connect/engine/cluster-engines.ts'
 import { resolveEngineAddress } from '../../connect/engine/connect.ts'

@@ -124,7 +124,7 @@ export const warnOfMisplacement = (
   services: readonly Pick<ServiceView, 'name' | 'misplaced'>[],
   err: Screen,
 ): void => {
-  const hint = 'see "Moving a service with its data" in docs/guides/data.md'
+  const hint = 'see docs/data/moving.md'
   for (const { name, misplaced = [] } of services) {
     for (const reason of misplaced) warn(err, printable(`${name} ${reason}; ${hint}`))
   }

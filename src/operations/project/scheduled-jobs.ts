@@ -11,7 +11,7 @@ import type { OperationContext } from '../context.ts'
 import { requireOwnCapability } from '../hosts/check-capabilities.ts'
 import type { ProjectOptions } from './find-project.ts'
 
-export const SETUP_HINT = 'give a service x-serfnode.schedule, as docs/guides/schedules.md shows'
+export const SETUP_HINT = 'give a service x-serfnode.schedule, as docs/deploy/jobs.md shows'
 
 export const findJobs = async (
   name: string | undefined,

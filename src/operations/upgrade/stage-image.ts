@@ -53,7 +53,7 @@ const build = async (
       'failed',
       `the image for ${name} must be built, which this command cannot do from inside the image`,
       {
-        hint: 'install the command, and run it again; see docs/getting-started.md',
+        hint: 'install the command, and run it again; see docs/reference/installation.md',
       },
     )
   }

@@ -66,7 +66,7 @@ export const copyNow = async (
   )
   if (standbys.length === 0)
     throw new CommandError('conflict', `${service} has no standby copy to renew`, {
-      hint: 'it gets one when it runs with x-serfnode.standby on a volume; see docs/guides/standby.md',
+      hint: 'it gets one when it runs with x-serfnode.standby on a volume; see docs/data/standby.md',
     })
   for (const standby of standbys) await requestCopy(cluster, standby, force, context)
 }

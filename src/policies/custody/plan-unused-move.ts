@@ -39,7 +39,7 @@ const checkFolders = ({ self, state }: ClusterView, project: string): string | u
     .find((key) => projectOfKey(key) === project && !state.services.has(key))
   return (
     service &&
-    `${service} has written to a mounted folder, and only a deployed project tells which volumes must stay with that; see "Projects that are down" in docs/guides/data.md`
+    `${service} has written to a mounted folder, and only a deployed project tells which volumes must stay with that; see "Projects that are down" in docs/reference/volumes.md`
   )
 }
 

@@ -24,7 +24,7 @@ import { describeVpn, makeVpnKey, startVpn, stopVpn } from '../../support/lab/vp
 import { listAddresses, memberName, refusal, untilServed, WEB_ON_H1 } from './address-steps.ts'
 
 const ON_VPN = ['h1 10.8.0.1 10.8.0.1', 'h2 10.8.0.2 10.8.0.2']
-const BEHIND_NAT = /is behind NAT.*masquerading NAT.*not supported.*docs\/guides\/vpn\.md/s
+const BEHIND_NAT = /is behind NAT.*masquerading NAT.*not supported.*docs\/operate\/vpn\.md/s
 const WAITING = /no interface of this host has 10\.8\.0\.2, so the node waits/
 
 describe('a machine that needs a VPN', { skip: noLab() }, () => {
@@ -57,7 +57,7 @@ describe('a machine that needs a VPN', { skip: noLab() }, () => {
   test('is refused if it has only IPv6', async () => {
     await addIpv6(h2, { only: true })
     const messages = await refusal(h1, 'host', 'add', `[${ipv6Address(h2)}]`)
-    assert.match(messages, /IPv6-only hosts are not supported.*docs\/guides\/vpn\.md/s)
+    assert.match(messages, /IPv6-only hosts are not supported.*docs\/operate\/vpn\.md/s)
     assert.doesNotMatch(messages, /undoing/)
   })
 

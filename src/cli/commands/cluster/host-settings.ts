@@ -53,7 +53,7 @@ export const hostSet = defineCommand<{ settings: string[] }>({
   examples: [
     ['serfnode host set consul=on', "Consul's API, for services with x-serfnode.api"],
     ['serfnode host set metrics_publish=9380', 'metrics at this port of every host'],
-    ['serfnode host set ingress_ports=8080,8443', 'serve routes at these ports'],
+    ['serfnode host set ingress_ports=8080,8443', 'move every site off ports 80 and 443'],
     ['serfnode host set floating_address=192.168.1.50', 'one living host has this address'],
     ['serfnode host set log_level=', 'back to the default'],
   ],

@@ -9,7 +9,7 @@ import { projectOptions } from '../../options/project.ts'
 export const move = defineCommand<MoveRequest>({
   summary: 'move a service with its volumes to another host',
   description:
-    'Copies while the service runs, and stops it only for the last pass. Services that share a volume or a namespace with it move too. The old volumes are kept under another name. The move goes on if you close the command. See docs/data/moving.md.',
+    'Copies while the service runs, and stops it only for the last changes. Services that share a volume or a namespace with it move too. The old volumes are kept under another name. The move goes on if you close the command. See docs/data/moving.md.',
   arguments: [
     argument('<service>', 'SERVICE or PROJECT/SERVICE'),
     argument('[host]', 'default: one that fits'),

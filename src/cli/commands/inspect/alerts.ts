@@ -13,7 +13,7 @@ import { formatProblemLine } from '../../output/problems.ts'
 type AlertsView = ApiBody<'Alerts'>
 
 const SETUP_HINT =
-  'add x-serfnode.alerts to a Compose file, as docs/guides/alerts.md shows, and run: serfnode up'
+  'add x-serfnode.alerts to a Compose file, as docs/operate/alerts.md shows, and run: serfnode up'
 
 const connect = async (context: CommandContext) =>
   requireOwnCapability(await requireHost(context), ALERTS_CAPABILITY, 'alerts')

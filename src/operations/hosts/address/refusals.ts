@@ -4,10 +4,10 @@ import { CommandError } from '../../../lib/command-error.ts'
 import type { AddressCandidate } from './candidates.ts'
 
 const VPN_HINT =
-  'connect the machines by a VPN, and add it by its address there: docs/guides/vpn.md'
+  'connect the machines by a VPN, and add it by its address there: docs/operate/vpn.md'
 
 const firewallHint = (port: number): string =>
-  `let TCP port ${port} and the cluster's other ports pass the provider's firewall and the chain DOCKER-USER: docs/operate/networking.md`
+  `let TCP port ${port} and the cluster's other ports pass the provider's firewall and the chain DOCKER-USER: docs/operate/servers.md`
 
 export const noIpv4Error = (machine: string): CommandError =>
   new CommandError(

@@ -171,6 +171,6 @@ const checkOthers = (
       return names.includes(Source) && (Name !== 'local' || Object.keys(Options).length > 0)
     })
   if (foreign)
-    return `${fact}, and ${foreign.Source} has a driver or driver_opts; see "Folders and other drivers" in docs/guides/data.md`
+    return `${fact}, and ${foreign.Source} has a driver or driver_opts; see "Folders and other drivers" in docs/reference/volumes.md`
   return mayWait ? undefined : `${fact}; to import them in turn, update the serfnode command`
 }

@@ -45,7 +45,7 @@ export const requirePlainVolume = async (
   if (isPlainVolume(volume)) return volume
   const kind = volume.Driver === 'local' ? 'driver_opts' : `the driver ${volume.Driver}`
   throw new VolumeCopyError(
-    `volume ${name} on ${host} has ${kind}; see "Folders and other drivers" in docs/guides/data.md`,
+    `volume ${name} on ${host} has ${kind}; see "Folders and other drivers" in docs/reference/volumes.md`,
   )
 }
 
