@@ -28,7 +28,7 @@ describe('a reader with two hosts', { skip: noLab() }, () => {
 
   test('sees a crashed child run again', async () => {
     await tutorial.follow('docker kill')
-    assert.match(await tutorial.repeat('serfnode ps'), /^ +web +running +1 /m)
+    assert.match(await tutorial.repeat('serfnode ps'), /\/web +running +1 /)
   })
 
   test('sees the name of a dead host go and return, and the handler run', async () => {
