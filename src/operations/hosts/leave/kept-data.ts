@@ -84,7 +84,7 @@ export const describeKeptData = (kept: readonly KeptData[], host: string): strin
     ...(has('volume')
       ? ['Serfnode no longer protects these volumes from docker volume prune']
       : []),
-    'to use it: a new cluster on that machine starts on what is listed as the data of a service or project; for copies and older data, see docs/operate/uninstalling.md',
+    'to use it: a new cluster on that machine starts on what is listed as the data of a service or project; for copies and older data, see docs/reference/leave.md',
     `to delete data for good, on that machine: ${deletions.filter(Boolean).join(', or ')}`,
   ]
 }
