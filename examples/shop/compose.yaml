@@ -86,7 +86,7 @@ volumes:
   data: &protected
     x-serfnode:
       standby:
-        every: 30s
+        every: 1m
         failover: { after: 2m, max_loss: 10m }
   uploads: *protected
   backups:

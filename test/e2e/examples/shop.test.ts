@@ -1,4 +1,4 @@
-// @test tier=proof needs=docker,pebble,newest-engine
+// @test tier=proof needs=docker,pebble,newest-engine alone
 // The proof of the whole: examples/shop on rented servers, under a customer who never stops ordering.
 // What each step has cost that customer is saved in .cache/shop.json.
 
