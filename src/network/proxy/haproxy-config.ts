@@ -54,11 +54,13 @@ export const renderHaproxyConfig = (spec: ProxySpec, controlSocket: string): Hap
     }),
     ...backends.flatMap(backendLines),
   ]
+  // The cache of sessions would take 5 MB from the start. TLS 1.3 resumes by tickets, without it.
   const global = `global
   user serfforward
   group serfforward
   fd-hard-limit 20000
   tune.bufsize 32768
+  tune.ssl.cachesize 0
   ssl-default-bind-ciphersuites TLS_AES_128_GCM_SHA256
   stats socket ${controlSocket} mode 600 level admin
 ${spec.certificateId ? `  description ${spec.certificateId}\n` : ''}`

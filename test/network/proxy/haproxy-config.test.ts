@@ -35,6 +35,10 @@ describe('the HAProxy configuration', () => {
     assert.match(text, /10\.0\.0\.1:7840 .*ssl crt \/c\.pem ca-file \/c\.pem verify required/)
   })
 
+  test('has no cache of TLS sessions, which TLS 1.3 does not use', () => {
+    assert.match(render({}), /^ {2}tune\.ssl\.cachesize 0$/m)
+  })
+
   test('omits an unreachable proxy as long as there is another one', () => {
     const [a, b] = ['10.0.0.1', '10.0.0.2'].map((ip) => ({
       id: ip,
