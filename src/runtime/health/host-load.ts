@@ -7,8 +7,9 @@ import {
   findCpuQueue,
   findDiskQueue,
   findMemoryShortage,
-  type LoadFigures,
+  mayBeOverloaded,
   STRAIN,
+  type WaitFigures,
 } from './overload.ts'
 
 /** Returns a file of /proc, or '' if the kernel has none. */
@@ -30,8 +31,10 @@ export const measureOverloadWith = async (
   wait: () => Promise<unknown>,
   partOfThresholds = 1,
 ): Promise<string | undefined> => {
+  const waits = readWaits(read)
+  if (!mayBeOverloaded(waits, partOfThresholds)) return undefined
   const cpus = listAllowedCpus(read)
-  const figures = readFigures(read, cpus.size)
+  const figures = { ...waits, cpus: cpus.size, memoryAvailablePercent: readAvailablePercent(read) }
   const shortage = findMemoryShortage(figures, partOfThresholds)
   if (shortage) return shortage
   const queue = cpus.size > 0 ? findCpuQueue(figures, partOfThresholds) : undefined
@@ -58,19 +61,18 @@ const findNumber = (text: string, pattern: RegExp): number | undefined => {
   return found === undefined ? undefined : Number(found)
 }
 
-const readFigures = (read: ReadProc, cpus: number): LoadFigures => {
+const readWaits = (read: ReadProc): WaitFigures => ({
+  cpuPressure: findNumber(read('pressure/cpu'), /^some avg10=([\d.]+)/m),
+  memoryPressure: findNumber(read('pressure/memory'), /^full avg10=([\d.]+)/m),
+  diskPressure: findNumber(read('pressure/io'), /^full avg10=([\d.]+)/m),
+  loadAverage: findNumber(read('loadavg'), /^([\d.]+)/),
+})
+
+const readAvailablePercent = (read: ReadProc): number | undefined => {
   const memory = read('meminfo')
   const total = findNumber(memory, /^MemTotal:\s+(\d+)/m)
   const available = findNumber(memory, /^MemAvailable:\s+(\d+)/m)
-  return {
-    cpuPressure: findNumber(read('pressure/cpu'), /^some avg10=([\d.]+)/m),
-    memoryPressure: findNumber(read('pressure/memory'), /^full avg10=([\d.]+)/m),
-    diskPressure: findNumber(read('pressure/io'), /^full avg10=([\d.]+)/m),
-    loadAverage: findNumber(read('loadavg'), /^([\d.]+)/),
-    cpus,
-    memoryAvailablePercent:
-      total && available !== undefined ? (100 * available) / total : undefined,
-  }
+  return total && available !== undefined ? (100 * available) / total : undefined
 }
 
 /** The online CPUs of our cpuset, by their names in /proc/stat. A host may be a container itself. */

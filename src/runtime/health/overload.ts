@@ -53,3 +53,11 @@ export const findMemoryShortage = (
 
 export const findDiskQueue = ({ diskPressure = 0 }: LoadFigures, part: number) =>
   diskPressure >= part * DISK_PRESSURE ? `disk pressure ${Math.round(diskPressure)} %` : undefined
+
+export type WaitFigures = Omit<LoadFigures, 'cpus' | 'memoryAvailablePercent'>
+
+/** Whether these would overload the smallest host. If not, the other figures need not be read. */
+export const mayBeOverloaded = (waits: WaitFigures, part: number): boolean =>
+  [findCpuQueue, findMemoryShortage, findDiskQueue].some((find) =>
+    find({ ...waits, cpus: 1, memoryAvailablePercent: 0 }, part),
+  )

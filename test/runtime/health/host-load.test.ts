@@ -45,6 +45,16 @@ describe('a host is overloaded', () => {
     assert.equal(await measure({ 'pressure/io': pressure(90, 80) }, [0, 0]), 'disk pressure 80 %')
   })
 
+  test('not without pressure or load, which four small files tell', async () => {
+    const paths: string[] = []
+    const read = (path: string): string => {
+      paths.push(path)
+      return path === 'loadavg' ? '1.90 1 1' : pressure(5)
+    }
+    assert.equal(await measureOverloadWith(read, async () => {}, STRAIN), undefined)
+    assert.deepEqual(paths.sort(), ['loadavg', 'pressure/cpu', 'pressure/io', 'pressure/memory'])
+  })
+
   test('not without figures', async () => {
     assert.equal(await measure({}, []), undefined)
   })
