@@ -47,6 +47,12 @@ const addressesOf = ({ NetworkSettings }: ContainerSummary): string[] =>
     [IPAddress, GlobalIPv6Address].flatMap((address) => address || []),
   )
 
+/** Changes with each packet that these containers send. Undefined if that is unknown. */
+const fingerprintTraffic = (readings: readonly { id: string; sentPackets?: number }[]) =>
+  readings.every(({ sentPackets }) => sentPackets !== undefined)
+    ? readings.map(({ id, sentPackets }) => `${id} ${sentPackets}`).join()
+    : undefined
+
 const leadsToRouter = (ip: string): boolean => isAddress(ip) && contains(LINK_RANGE, ip)
 
 /** The kernel reports the whole machine to a container, whose root is on the engine's disk. */
@@ -77,9 +83,9 @@ export const createUsageSampler = ({ engine, isHost, log, signal }: UsageSampler
     createConnectionCounter((command) => execInRouter(engine.docker, ROUTER_NAME, command, signal))
 
   /** By address. The router is not asked while no container is behind it. */
-  const readRouted = async (containers: readonly ContainerSummary[]) => {
+  const readRouted = async (containers: readonly ContainerSummary[], traffic?: string) => {
     if (!containers.some(({ Labels }) => Labels[LABEL.addresses])) return undefined
-    return countRouted?.().catch((error) => {
+    return countRouted?.(traffic).catch((error) => {
       log.debug({ error: describeError(error) }, "could not read the router's connection counts")
       return undefined
     })
@@ -119,8 +125,8 @@ export const createUsageSampler = ({ engine, isHost, log, signal }: UsageSampler
       })),
     )
     // This comes last, because its counts would be lost if a later read failed.
-    const routed = await readRouted(containers)
-    return readings.map(({ ips, ...reading }) => ({
+    const routed = await readRouted(containers, fingerprintTraffic(readings.slice(1)))
+    return readings.map(({ ips, sentPackets: _, ...reading }) => ({
       ...reading,
       routedConnections: ips.reduce((sum, ip) => sum + (routed?.get(ip) ?? 0), 0),
     }))

@@ -28,16 +28,27 @@ const LIST_COUNTERS = [
 
 type CountsByAddress = ReadonlyMap<string, number>
 
+/** Now and then the router is asked anyway, to notice that it has forgotten an address or has restarted. */
+const MAX_SKIPPED_READS = 4
+
 /**
  * Returns a function that reads the connections since its last successful call; the first one has
  * none. A total would not do, because an address passes from one container to the next.
+ *
+ * Its argument changes with each packet that a container sends, and is undefined if that is unknown.
+ * Without a packet no connection was accepted, which saves an exec.
  */
 export const createConnectionCounter = (
   runInRouter: (command: readonly string[]) => Promise<string>,
-): (() => Promise<CountsByAddress>) => {
+): ((traffic?: string) => Promise<CountsByAddress>) => {
   let previous: CountsByAddress | undefined
-  return async () => {
+  let previousTraffic: string | undefined
+  let skipped = 0
+  return async (traffic) => {
+    const isSilent = traffic !== undefined && traffic === previousTraffic
+    if (isSilent && skipped++ < MAX_SKIPPED_READS) return new Map()
     const totals = parseTotals(await runInRouter(LIST_COUNTERS))
+    ;[previousTraffic, skipped] = [traffic, 0]
     const baseline = previous ?? totals
     previous = totals
     return new Map(

@@ -29,6 +29,15 @@ describe("the router's connection counts", () => {
     ])
   })
 
+  test('are read only every fifth time while no container is known to have sent a packet', async () => {
+    let reads = 0
+    const count = createConnectionCounter(async () => listing({ '10.0.0.1': ++reads }))
+    const counts: unknown[] = []
+    for (const traffic of [...'aaaaaabb', undefined, undefined])
+      counts.push((await count(traffic)).get('10.0.0.1') ?? '-')
+    assert.equal(counts.join(''), '0----11-11')
+  })
+
   test('go on after a failed read and after a restart', async () => {
     const [, ...later] = await countAll(
       { '10.0.0.1': 500 },

@@ -11,8 +11,11 @@ import {
 } from './measured-usage.ts'
 
 export type StatsApi = {
-  /** CPU time since the container started, and memory in bytes as `docker stats` counts it. */
-  stats(id: string): Promise<{ cpuMs: number; memory: number }>
+  /**
+   * CPU time since the container started, and memory in bytes as `docker stats` counts it.
+   * `sentPackets` is absent if the engine has counted none, as for a shared network.
+   */
+  stats(id: string): Promise<{ cpuMs: number; memory: number; sentPackets?: number }>
   /** Takes a second or two, since the engine compares two samples. */
   measure(id: string, signal: AbortSignal): Promise<MeasuredUsage>
 }
@@ -20,6 +23,7 @@ export type StatsApi = {
 const StatsSchema = engineObject({
   cpu_stats: engineObject({ cpu_usage: engineObject({ total_usage: v.number() }) }),
   memory_stats: MemoryStatsSchema,
+  networks: v.nullish(v.record(v.string(), v.object({ tx_packets: v.nullish(v.number(), 0) })), {}),
 })
 
 export const createStatsApi = ({ json }: EngineConnection): StatsApi => ({
@@ -27,10 +31,12 @@ export const createStatsApi = ({ json }: EngineConnection): StatsApi => ({
     const operation = `read the resource usage of container ${id}`
     const query = { stream: false, 'one-shot': true }
     const response = await json({ operation, path: apiPath('containers', id, 'stats'), query })
-    const { cpu_stats, memory_stats } = parseResponse(operation, StatsSchema, response)
+    const { cpu_stats, memory_stats, networks } = parseResponse(operation, StatsSchema, response)
+    const sentPackets = Object.values(networks).reduce((sum, each) => sum + each.tx_packets, 0)
     return {
       cpuMs: cpu_stats.cpu_usage.total_usage / 1e6,
       memory: memoryWithoutCache(memory_stats),
+      ...(sentPackets > 0 && { sentPackets }),
     }
   },
   async measure(id, signal) {
