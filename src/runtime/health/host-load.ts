@@ -7,6 +7,7 @@ import {
   findCpuQueue,
   findDiskQueue,
   findMemoryShortage,
+  type LoadFigures,
   mayBeOverloaded,
   STRAIN,
   type WaitFigures,
@@ -25,26 +26,50 @@ export const measureOverload = (): Promise<string | undefined> =>
 export const measureStrain = (): Promise<string | undefined> =>
   measureOverloadWith(readProc, () => sleep(CPU_SAMPLE_MS), STRAIN)
 
+/** Both of the above, from one sample. */
+export const measureLoad = () => measureLoadWith(readProc, () => sleep(CPU_SAMPLE_MS))
+
 /** `wait` separates two samples of the CPUs, which are taken only if tasks queue for them. */
 export const measureOverloadWith = async (
   read: ReadProc,
   wait: () => Promise<unknown>,
   partOfThresholds = 1,
-): Promise<string | undefined> => {
+): Promise<string | undefined> =>
+  findOverload(await sampleLoad(read, wait, partOfThresholds), partOfThresholds)
+
+export const measureLoadWith = async (read: ReadProc, wait: () => Promise<unknown>) => {
+  const sample = await sampleLoad(read, wait, STRAIN)
+  return {
+    isStrained: findOverload(sample, STRAIN) !== undefined,
+    overload: findOverload(sample, 1),
+  }
+}
+
+type LoadSample = { figures: LoadFigures; isCpuBusy: boolean }
+
+/** Reads what is needed for this part of the thresholds, or a larger one. Undefined if all is calm. */
+const sampleLoad = async (
+  read: ReadProc,
+  wait: () => Promise<unknown>,
+  part: number,
+): Promise<LoadSample | undefined> => {
   const waits = readWaits(read)
-  if (!mayBeOverloaded(waits, partOfThresholds)) return undefined
+  if (!mayBeOverloaded(waits, part)) return undefined
   const cpus = listAllowedCpus(read)
   const figures = { ...waits, cpus: cpus.size, memoryAvailablePercent: readAvailablePercent(read) }
-  const shortage = findMemoryShortage(figures, partOfThresholds)
-  if (shortage) return shortage
-  const queue = cpus.size > 0 ? findCpuQueue(figures, partOfThresholds) : undefined
-  if (queue) {
-    const before = readCpuTimes(read, cpus)
-    await wait()
-    if (areCpusBusy(before, readCpuTimes(read, cpus))) return queue
-  }
-  return findDiskQueue(figures, partOfThresholds)
+  // An outright shortage of memory is the reason in any case, and need not wait.
+  if (cpus.size === 0 || findMemoryShortage(figures, 1) || !findCpuQueue(figures, part))
+    return { figures, isCpuBusy: false }
+  const before = readCpuTimes(read, cpus)
+  await wait()
+  return { figures, isCpuBusy: areCpusBusy(before, readCpuTimes(read, cpus)) }
 }
+
+const findOverload = (sample: LoadSample | undefined, part: number): string | undefined =>
+  sample &&
+  (findMemoryShortage(sample.figures, part) ??
+    (sample.isCpuBusy ? findCpuQueue(sample.figures, part) : undefined) ??
+    findDiskQueue(sample.figures, part))
 
 /** Synchronous, because these files are in memory, and the thread pool may be waiting for a disk. */
 const readProc: ReadProc = (path) => {

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { createWaker, runTogether } from '../../lib/async.ts'
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
-import { alignedDelayMs, pause } from '../../lib/time.ts'
+import { alignedDelayMs, pause, TICK_MS } from '../../lib/time.ts'
 import {
   type EngineHealth,
   isOutageLasting,
@@ -33,7 +33,6 @@ type WatchEngineOptions = {
   signal: AbortSignal
 }
 
-const PROBE_INTERVAL_MS = 3_000
 const RETRY_INTERVAL_MS = 1_000
 /** The longest delay of a timer. */
 const IDLE_MS = 2 ** 31 - 1
@@ -58,7 +57,7 @@ export const watchEngine = (options: WatchEngineOptions) => {
 
   const probeEngine = async (signal: AbortSignal): Promise<void> => {
     while (!signal.aborted) {
-      await pause(health.probes ? RETRY_INTERVAL_MS : alignedDelayMs(PROBE_INTERVAL_MS), signal)
+      await pause(health.probes ? RETRY_INTERVAL_MS : alignedDelayMs(TICK_MS), signal)
       if (signal.aborted) return
       const startedAt = performance.now()
       const error = await options.probe().then(() => undefined, describeError)

@@ -1,6 +1,6 @@
 import type { Logger } from '../../lib/log.ts'
 import { alignedDelayMs, pause, TICK_MS } from '../../lib/time.ts'
-import { measureOverload, measureStrain } from './host-load.ts'
+import { measureLoad } from './host-load.ts'
 import { isStrainedAt, type LoadState, recordLoad } from './load-state.ts'
 
 export type HostLoadWatch = ReturnType<typeof watchLoad>
@@ -10,8 +10,7 @@ export const watchLoad = ({ log }: { log: Logger }) => {
   let state: LoadState = {}
 
   const sample = async (): Promise<void> => {
-    const isStrained = (await measureStrain()) !== undefined
-    const overload = isStrained ? await measureOverload() : undefined
+    const { isStrained, overload } = await measureLoad()
     const previous = state.overload
     state = recordLoad(state, { isStrained, overload }, performance.now())
     if (state.overload && !previous) log.info({ reason: overload }, 'this host is overloaded')

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { measureOverloadWith } from '../../../src/runtime/health/host-load.ts'
+import { measureLoadWith, measureOverloadWith } from '../../../src/runtime/health/host-load.ts'
 import { isStrainedAt, type LoadState, recordLoad } from '../../../src/runtime/health/load-state.ts'
 import { STRAIN } from '../../../src/runtime/health/overload.ts'
 
@@ -57,6 +57,20 @@ describe('a host is overloaded', () => {
 
   test('not without figures', async () => {
     assert.equal(await measure({}, []), undefined)
+  })
+
+  test('or only strained, which one sample of the CPUs tells', async () => {
+    const sample = async (some: number) => {
+      let waits = 0
+      const files = () => ({ stat: `cpu0 ${waits} 0 0 0`, 'pressure/cpu': pressure(some) })
+      const read = (path: string) => new Map(Object.entries(files())).get(path) ?? ''
+      return { ...(await measureLoadWith(read, async () => waits++)), waits }
+    }
+    assert.deepEqual(await Promise.all([5, 50, 90].map(sample)), [
+      { isStrained: false, overload: undefined, waits: 0 },
+      { isStrained: true, overload: undefined, waits: 1 },
+      { isStrained: true, overload: 'CPU pressure 90 %', waits: 1 },
+    ])
   })
 
   test('later than it is strained', async () => {
