@@ -10,7 +10,7 @@ export type FigureSection = {
 export const SECTIONS: readonly FigureSection[] = [
   {
     title: 'An idle node',
-    scenarios: ['idle', 'idle-host'],
+    scenarios: ['idle', 'idle-host', 'idle-release'],
     about:
       "Memory is what the kernel charges to the container, without cache. RSS also has the programs' files, and counts shared memory once per process; PSS divides it among the processes. CPU is in percent of one core.",
   },

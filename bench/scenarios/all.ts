@@ -21,6 +21,7 @@ import { hostCost, hundredHosts } from './host-cost.ts'
 import { hostKilled } from './host-killed.ts'
 import { http } from './http.ts'
 import { idle, idleHost } from './idle.ts'
+import { idleRelease } from './idle-release.ts'
 import { image } from './image.ts'
 import { imageUpdate } from './image-update.ts'
 import { ingress } from './ingress.ts'
@@ -59,6 +60,7 @@ export const SCENARIOS: readonly Scenario[] = [
   keys,
   idle,
   idleHost,
+  idleRelease,
   largeCluster,
   reads,
   query,

@@ -1,7 +1,14 @@
-import { pause } from '../../src/lib/time.ts'
 import { docker } from '../../test/support/docker.ts'
-import { serving } from '../../test/support/lab/shop.ts'
-import { type Cgroup, CHARGED_MEMORY, openCgroup } from '../kit/cgroup.ts'
+import { CHARGED_MEMORY } from '../kit/cgroup.ts'
+import {
+  EVERY_S,
+  findIds,
+  idleServices,
+  SERVICES,
+  type Subjects,
+  WATCH_S,
+  watchCost,
+} from '../kit/idle-cost.ts'
 import { startNodes } from '../kit/nodes.ts'
 import { createPlainSerfs } from '../kit/plain-serfs.ts'
 import type { Scenario, ScenarioContext } from '../kit/scenario.ts'
@@ -9,30 +16,6 @@ import { SERF_CONTAINER, startSerfs } from '../lab/lab-serfs.ts'
 import { setUpSerfnode } from '../lab/orchestrators.ts'
 import { withLab } from '../lab/with-lab.ts'
 import { type Figure, withRatio } from '../report/figure.ts'
-
-/** The time until a node counts as idle: the checks that follow a start have ended. */
-const SETTLE_S = 60
-const WATCH_S = 60
-const EVERY_S = 2
-const SERVICES = 20
-
-/** Each subject is a list of container ids, whose costs are added. */
-type Subjects = readonly (readonly string[])[]
-
-const watchCost = async ({ amount, signal }: ScenarioContext, subjects: Subjects) => {
-  await pause(amount(SETTLE_S, 3) * 1000, signal)
-  const groups = subjects.map((ids) => ids.map(openCgroup))
-  const sums = (read: (cgroup: Cgroup) => number): number[] =>
-    groups.map((group) => group.reduce((sum, cgroup) => sum + read(cgroup), 0))
-  const memory = { charged: [] as number[], rss: [] as number[], pss: [] as number[] }
-  for (let seconds = 0; seconds < amount(WATCH_S, 4); seconds += EVERY_S) {
-    await pause(EVERY_S * 1000, signal)
-    signal.throwIfAborted()
-    for (const kind of ['charged', 'rss', 'pss'] as const)
-      memory[kind].push(...sums((cgroup) => cgroup.memory()[kind]))
-  }
-  return { ...memory, cpu: sums((cgroup) => cgroup.cpu()) }
-}
 
 const compareWithSerf = async (
   context: ScenarioContext,
@@ -59,9 +42,6 @@ const compareWithSerf = async (
   ]
 }
 
-const findIds = async (engine: typeof docker, ...names: string[]): Promise<string[]> =>
-  (await engine('inspect', '--type', 'container', '-f', '{{.Id}}', ...names)).split('\n')
-
 export const idle: Scenario = {
   name: 'idle',
   title: 'three nodes with one child each, idle',
@@ -82,8 +62,7 @@ export const idleHost: Scenario = {
   title: `three hosts with ${SERVICES} services, idle`,
   run: (context) =>
     withLab(context, 3, async (lab) => {
-      const services = Array.from({ length: SERVICES }, (_, index) => [`s${index}`, serving('ok')])
-      await (await setUpSerfnode(lab)).up(Object.fromEntries(services))
+      await (await setUpSerfnode(lab)).up(idleServices())
       await startSerfs(lab, context.signal)
       const toIds = (...names: string[]) =>
         Promise.all(lab.hosts.map((host) => findIds(host.docker, ...names)))
