@@ -8,7 +8,7 @@ import {
   listUsers,
   listVolumesOn,
 } from '../../scheduler/custody/data-unit.ts'
-import { currentGeneration } from '../../scheduler/custody/handovers.ts'
+import { currentGeneration, findHolder } from '../../scheduler/custody/handovers.ts'
 import { findBindingPolicy } from '../../scheduler/custody/protection.ts'
 import {
   type DataVolume,
@@ -20,6 +20,7 @@ import { quorumMargin } from '../../scheduler/liveness.ts'
 import { volumeKey } from '../../scheduler/state.ts'
 import { type ClusterView, isWorking } from '../../scheduler/view.ts'
 import { isLost } from '../../scheduler/volumes/lost-volumes.ts'
+import { isJob } from '../../spec/service/service-spec.ts'
 import type { StandbyPolicy } from '../../spec/service/standby.ts'
 import { checkMovable, chooseTarget, mayKeepCopy } from './check-target.ts'
 import { trackFailing } from './suspect-data.ts'
@@ -142,15 +143,26 @@ const hasLostVolume = (volumes: readonly DataVolume[], { self, state }: ClusterV
     return record ? isLost(record) : !state.hosts.get(self)?.data.includes(name)
   })
 
+/** A job's slot stays on the host of its last run, also when its volume has gone to another. */
+const listJobsWithHandedData = ({ self, state }: ClusterView): string[] =>
+  [...state.services].flatMap(([serviceKey, { spec, deleting }]) =>
+    !deleting &&
+    isJob(spec) &&
+    spec.placement.volumes.some((name) => findHolder(state, name) === self)
+      ? serviceKey
+      : [],
+  )
+
 /** The sets of volumes here that ask for a copy, and that a replica has used. */
 const listProtectedVolumes = (view: ClusterView): DataVolume[][] => {
   const { self, state, slots } = view
+  const haveRunHere = slots.flatMap(({ serviceKey, owner }) =>
+    owner?.host === self && owner.claim.report?.hasRun ? serviceKey : [],
+  )
   const units = new Map<string, string[]>()
-  for (const { serviceKey, service, owner } of slots) {
-    const isProtected = service.spec.placement.volumes.some(
-      (name) => findProtection(state, name)?.standby,
-    )
-    if (!isProtected || owner?.host !== self || !owner.claim.report?.hasRun) continue
+  for (const serviceKey of [...haveRunHere, ...listJobsWithHandedData(view)]) {
+    const names = state.services.get(serviceKey)?.spec.placement.volumes ?? []
+    if (!names.some((name) => findProtection(state, name)?.standby)) continue
     const services = listLinkedServices(state, [serviceKey])
     units.set(`${services}`, services)
   }

@@ -44,6 +44,16 @@ describe("the risks of a host's death", () => {
     assert.deepEqual(sim.causes(), ['no-run'])
   })
 
+  test('end without a run of a job whose volume was handed to another host, which copies it', async () => {
+    const sim = await openCluster()
+    const job = { volumes: ['dumps:/dumps'], 'x-serfnode': { schedule: '0 3 * * *' } }
+    await sim.deploy(app(job, { volumes: { dumps: WITH_FAILOVER } }))
+    const imported = sim.importOn('h2', 5n, 'shop_dumps')
+    await sim.until(() => sim.having('standby', 'shop_dumps').length > 0)
+    assert.equal(await imported, undefined)
+    await sim.until(() => sim.risks().length === 0)
+  })
+
   test('name the service that holds those in its namespace', async () => {
     const sim = await openCluster()
     const [vpn, client] = [{ devices: ['/dev/net/tun'] }, { network_mode: 'service:vpn' }]
