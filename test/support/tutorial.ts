@@ -37,19 +37,21 @@ export const openTutorial = (
   const steps = readSteps(text)
   const take = (part: string) => {
     const step = steps.shift()
-    assert.ok(step?.commands.includes(part), `${page}: the next step is ${step?.commands}`)
+    if (!step?.commands.includes(part)) assert.fail(`${page}: the next step is ${step?.commands}`)
     return async (): Promise<string> => {
       const output = await run(step.commands)
       assertShows(output, step.shown)
       return output
     }
   }
+  const blocks = (language: string): string[] =>
+    [...text.matchAll(new RegExp(`\`\`\`${language}\\n([\\s\\S]*?)\`\`\``, 'g'))].map(
+      ([, block = '']) => block,
+    )
   return {
-    /** The blocks of a language, such as the files that the reader saves. */
-    blocks: (language: string): string[] =>
-      [...text.matchAll(new RegExp(`\`\`\`${language}\\n([\\s\\S]*?)\`\`\``, 'g'))].map(
-        ([, block = '']) => block,
-      ),
+    blocks,
+    /** The first block of a language, which the reader saves as a file. */
+    file: (language: string): string => blocks(language)[0] ?? assert.fail(`no ${language}`),
     /** Runs the next step, which must contain `part`, and returns its output. */
     follow: (part: string): Promise<string> => take(part)(),
     /** The same, for a step that the reader repeats or waits for. */

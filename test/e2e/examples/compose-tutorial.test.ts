@@ -10,13 +10,17 @@ import { ROOT } from '../../support/docs.ts'
 import { untilMatch } from '../../support/eventually.ts'
 import { PACKAGE_FILE } from '../../support/lab/laptop.ts'
 import { noLab } from '../../support/lab/requirements.ts'
-import { FAILOVER_PATIENCE_MS, openRentedServers, type RentedServers } from '../../support/shop/rented-servers.ts'
+import {
+  FAILOVER_PATIENCE_MS,
+  openRentedServers,
+  type RentedServers,
+} from '../../support/shop/rented-servers.ts'
 import { openTutorial } from '../../support/tutorial.ts'
 
 describe('a reader with a laptop and three servers', { skip: noLab() }, () => {
   let rented: RentedServers
 
-  const run = (commands) => rented.follow(commands)
+  const run = (commands: string) => rented.follow(commands)
   const tutorial = openTutorial('docs/tutorials/compose-app.md', run)
 
   before(async () => {

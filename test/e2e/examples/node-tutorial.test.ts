@@ -13,8 +13,8 @@ describe('a reader with two hosts', { skip: noLab() }, () => {
   before(async () => {
     hosts = await openTwoHosts()
     const h1 = hosts.lab.host('h1')
-    await h1.write('/srv/shop/serfnode.yml', tutorial.blocks('yaml')[0])
-    await h1.write('/srv/shop/handlers/member-failed.sh', tutorial.blocks('bash')[0])
+    await h1.write('/srv/shop/serfnode.yml', tutorial.file('yaml'))
+    await h1.write('/srv/shop/handlers/member-failed.sh', tutorial.file('bash'))
   })
   after(() => hosts?.lab.close())
 

@@ -16,7 +16,7 @@ describe('the README', { skip: noLab() }, () => {
     t.after(rented.close)
     const readme = openTutorial('README.md', rented.follow, 'A Compose file on three servers')
     await rented.laptop.shell(`npm install -g --offline ${PACKAGE_FILE}`)
-    await rented.laptop.host.write('/srv/shop/compose.yaml', readme.blocks('yaml')[0])
+    await rented.laptop.host.write('/srv/shop/compose.yaml', readme.file('yaml'))
     assert.match(await readme.follow('host add'), /Welcome to nginx/)
     readme.assertFinished()
     for (const server of rented.servers) {
@@ -29,7 +29,7 @@ describe('the README', { skip: noLab() }, () => {
     const { lab, follow } = await openTwoHosts()
     t.after(lab.close)
     const readme = openTutorial('README.md', follow, 'A node image on two hosts')
-    await lab.host('h1').write('/srv/shop/serfnode.yml', readme.blocks('yaml')[0])
+    await lab.host('h1').write('/srv/shop/serfnode.yml', readme.file('yaml'))
     await readme.follow('ROLE=foo')
     await readme.follow('ROLE=bar')
     readme.assertFinished()

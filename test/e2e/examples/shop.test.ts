@@ -23,7 +23,7 @@ import {
   type RentedServers,
 } from '../../support/shop/rented-servers.ts'
 
-const [[PREVIOUS, PREVIOUS_COMMIT]] = RELEASE_COMMITS
+const [[PREVIOUS, PREVIOUS_COMMIT] = ['', '']] = RELEASE_COMMITS
 const PREVIOUS_IMAGE = 'sntest-shop-previous'
 const CURL = `curl -fsS --connect-timeout 5 https://${DOMAIN}`
 
@@ -34,19 +34,19 @@ describe('the shop on three servers with a firewall, two interfaces and the newe
   let rented: RentedServers
   let customer: Awaited<ReturnType<typeof startOrdering>>
   let picture: string
-  const costs = {}
+  const costs: Record<string, object> = {}
 
-  const shell = (line, expectedCode) => rented.laptop.shell(line, expectedCode)
-  const findDatabase = async () => /^shop\/db\.1 .* (h\d) /m.exec(await shell('serfnode ps'))[1]
+  const shell = (line: string, expectedCode = 0) => rented.laptop.shell(line, expectedCode)
+  const findDatabase = async () => /^shop\/db\.1 .* (h\d) /m.exec(await shell('serfnode ps'))![1]
   const untilProtected = () =>
     eventually(
       async () => {
-        assert.equal((await shell('serfnode host ls')).match(/^h\d +up /gm).length, 3)
+        assert.equal((await shell('serfnode host ls')).match(/^h\d +up /gm)?.length, 3)
         assert.match(await shell('serfnode what-if'), /no running service would stop/)
       },
       { every: 2_000, within: FAILOVER_PATIENCE_MS },
     )
-  const endStep = async (name) => {
+  const endStep = async (name: string) => {
     const cost = await customer.endStep()
     const { placed, secondsWithoutService, lost } = cost
     costs[name] = {
@@ -56,7 +56,7 @@ describe('the shop on three servers with a firewall, two interfaces and the newe
     }
     return cost
   }
-  const assertUnnoticed = async (name) => {
+  const assertUnnoticed = async (name: string) => {
     const { failed, lost } = await endStep(name)
     assert.deepEqual({ failed, lost }, { failed: [], lost: [] })
   }
@@ -107,7 +107,7 @@ describe('the shop on three servers with a firewall, two interfaces and the newe
     await rented.laptop.host.exec(['rm', '/srv/bin/serfnode'])
     await shell(`npm install -g --offline ${PACKAGE_FILE}; serfnode upgrade`)
     const hosts = await shell('serfnode host ls')
-    assert.equal(hosts.match(new RegExp(`^h\\d +up .* ${VERSION} `, 'gm')).length, 3, hosts)
+    assert.equal(hosts.match(new RegExp(`^h\\d +up .* ${VERSION} `, 'gm'))?.length, 3, hosts)
     await assertUnnoticed(`upgrade from ${PREVIOUS}`)
   })
 
@@ -133,7 +133,7 @@ describe('the shop on three servers with a firewall, two interfaces and the newe
       await untilProtected()
       const hasDatabase = (await findDatabase()) === name
       const copyBegan = Date.now()
-      // Only to know the time of a copy. The power is cut when the next regular one is about half due.
+      // The power is cut 30 orders after a copy whose time is known.
       await shell('serfnode volume copy db')
       const count = (await customer.readStored()).length
       await eventually(
@@ -159,9 +159,9 @@ describe('the shop on three servers with a firewall, two interfaces and the newe
     })
 
   test('the worker ships the orders, and the backup holds them', async () => {
-    const { item } = (await customer.readStored()).at(-1)
+    const { item } = (await customer.readStored()).at(-1)!
     await untilEqual(
-      async () => (await customer.readStored()).find((order) => order.item === item).shipped,
+      async () => (await customer.readStored()).find((order) => order.item === item)?.shipped,
       true,
     )
     await shell('serfnode jobs run backup')

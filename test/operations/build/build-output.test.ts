@@ -1,13 +1,15 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import type { Screen } from '../../../src/lib/terminal/screen.ts'
 import { createBuildOutput } from '../../../src/operations/build/build-output.ts'
 
-const print = (...streams) => {
+const print = (...streams: string[]): string => {
   let printed = ''
-  const write = (text) => {
+  const write = (text: string) => {
     printed += text
   }
-  const output = createBuildOutput({ isTty: false, write, paint: (_style, text) => text })
+  const paint: Screen['paint'] = (_style, text) => text
+  const output = createBuildOutput({ isTty: false, write, paint } as Screen)
   for (const stream of streams) output.line({ stream })
   return printed
 }
