@@ -129,7 +129,7 @@ export const applyFolderStep = async (
   if (fillFrom && !err.hidesProgress)
     err.line(
       printable(
-        `filled ${note.source} on ${host} from ${note.path}; it is data, and is not sent again`,
+        `filled ${note.source} on ${host} from ${note.path}; it is data, and is not sent again; if it is only read, mount it with :ro`,
       ),
     )
 }

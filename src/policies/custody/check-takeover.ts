@@ -70,7 +70,7 @@ const images: TakeoverRule = ({ state }, { services, to }) => {
 export const describeMissingImage = (host: string, image: string): string =>
   image.startsWith('.')
     ? `${host} lacks the files ${image}, and tries to fetch them; if no host has them, run: serfnode up`
-    : `${host} lacks the image ${image}, and tries to fetch it; if no host or registry has it, load it there, or build it and run: serfnode up`
+    : `${host} lacks the image ${image}, and tries to fetch it; wait for that, as serfnode ps shows it; if no host or registry has it, load it there, or build it and run: serfnode up`
 
 const TAKEOVER_RULES = [wholeSet, fittingHost, majority, images]
 

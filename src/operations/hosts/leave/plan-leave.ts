@@ -81,7 +81,7 @@ export const describeLeave = (
       `${stopping.join(', ')} will stop${isLast ? '' : ` on ${name}, and cannot move to another host`}`,
     (isLast || stopping.length > 0) && `volumes and data folders stay on ${name}`,
     rescuable.length > 0 &&
-      `the host of ${listVolumes({ volumes: rescuable })} is away, and the copy on ${name} can then no longer be promoted`,
+      `the host of ${listVolumes({ volumes: [...new Set(rescuable)] })} has left or does not answer, and the copy on ${name} can then no longer be promoted`,
   ]
     .filter(Boolean)
     .join('; ')
