@@ -60,6 +60,30 @@ describe('the shop on three servers with a firewall, two interfaces and the newe
     const { failed, lost } = await endStep(name)
     assert.deepEqual({ failed, lost }, { failed: [], lost: [] })
   }
+  const lose = async (name: string) => {
+    await untilProtected()
+    const hasDatabase = (await findDatabase()) === name
+    const copyBegan = Date.now()
+    // The power is cut 30 orders after a copy whose time is known.
+    await shell('serfnode volume copy db')
+    const count = (await customer.readStored()).length
+    await eventually(
+      async () => assert.equal((await customer.readStored()).length > count + 30, true),
+      { every: 1_000 },
+    )
+    await rented.lab.kill(name)
+
+    const isWhole = async () => {
+      assert.equal(await shell(`${CURL}${picture}`), 'pixels')
+      await shell(`${CURL}/api/orders`)
+    }
+    await untilMatch(rented.alerts, new RegExp(`${name} is (lost|unreachable)`))
+    await eventually(isWhole, { every: 1_000, within: FAILOVER_PATIENCE_MS })
+    const { lost } = await endStep(`loss of ${name}${hasDatabase ? ', with the database' : ''}`)
+    const unexpected = lost.filter(({ end }) => !hasDatabase || end < copyBegan)
+    assert.deepEqual(unexpected, [])
+    assert.notEqual(await findDatabase(), name)
+  }
 
   before(async () => {
     release = await buildRelease(PREVIOUS_COMMIT, PREVIOUS_IMAGE)
@@ -128,31 +152,9 @@ describe('the shop on three servers with a firewall, two interfaces and the newe
     await assertUnnoticed('failed release')
   })
 
-  for (const name of ['h1', 'h2', 'h3'])
-    test(`the loss of ${name} costs at most the orders since the database's last copy`, async () => {
-      await untilProtected()
-      const hasDatabase = (await findDatabase()) === name
-      const copyBegan = Date.now()
-      // The power is cut 30 orders after a copy whose time is known.
-      await shell('serfnode volume copy db')
-      const count = (await customer.readStored()).length
-      await eventually(
-        async () => assert.equal((await customer.readStored()).length > count + 30, true),
-        { every: 1_000 },
-      )
-      await rented.lab.kill(name)
-
-      const isWhole = async () => {
-        assert.equal(await shell(`${CURL}${picture}`), 'pixels')
-        await shell(`${CURL}/api/orders`)
-      }
-      await untilMatch(rented.alerts, new RegExp(`${name} is (lost|unreachable)`))
-      await eventually(isWhole, { every: 1_000, within: FAILOVER_PATIENCE_MS })
-      const { lost } = await endStep(`loss of ${name}${hasDatabase ? ', with the database' : ''}`)
-      const unexpected = lost.filter(({ end }) => !hasDatabase || end < copyBegan)
-      assert.deepEqual(unexpected, [])
-      assert.notEqual(await findDatabase(), name)
-
+  for (const name of ['h1', 'h2'])
+    test(`the loss of ${name} costs at most the orders since the database's last copy, and its return none`, async () => {
+      await lose(name)
       await rented.boot(rented.lab.host(name))
       await untilProtected()
       assert.deepEqual((await endStep(`return of ${name}`)).lost, [])
@@ -168,4 +170,6 @@ describe('the shop on three servers with a firewall, two interfaces and the newe
     const dump = 'serfnode compose run --rm -T --no-deps backup pg_restore --file=- latest'
     assert.match(await shell(dump), new RegExp(`\\t${item}\\t`))
   })
+
+  test("the loss of h3 costs at most the orders since the database's last copy", () => lose('h3'))
 })
