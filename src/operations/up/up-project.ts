@@ -90,7 +90,7 @@ export const upProject = async (
   return services
 }
 
-/** Ctrl-C ends only the waiting once the hosts have the specs, which silence would not suggest. */
+/** Once the hosts have stored the specs, Ctrl-C does not cancel the deploy, so this prints that it continues. */
 const deployAndConfirm = async (
   prepared: PreparedUp,
   canFailOver: boolean,

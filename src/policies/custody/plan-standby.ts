@@ -153,7 +153,7 @@ const listJobsWithHandedData = ({ self, state }: ClusterView): string[] =>
       : [],
   )
 
-/** The sets of volumes here that ask for a copy, and that a replica has used. */
+/** The sets of volumes here that ask for a copy, and that a replica has used or a job has received by a handover. */
 const listProtectedVolumes = (view: ClusterView): DataVolume[][] => {
   const { self, state, slots } = view
   const haveRunHere = slots.flatMap(({ serviceKey, owner }) =>

@@ -64,7 +64,7 @@ export const openRentedServers = async ({ newestEngine = false, images = [] as s
       lab,
       servers,
       laptop,
-      /** Runs commands on the laptop. A new cluster is told to order from Pebble, not from Let's Encrypt. */
+      /** Runs commands on the laptop. After `host add --new`, it sets Pebble as the cluster's ACME server. */
       follow: (commands: string): Promise<string> =>
         laptop.shell(commands.replace(/^serfnode host add --new .*/m, `$&\n${usePebble}`)),
       /** What a reader changes in `.env`. */

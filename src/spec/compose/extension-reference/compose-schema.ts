@@ -2,12 +2,18 @@
 // it is written, so this widens them.
 
 import { BOOLEANS } from '../../yaml/scalars.ts'
-import { type Key, listAlternatives, listPlaces, listSettings, type Schema } from './settings.ts'
+import {
+  type Key,
+  listAlternatives,
+  listExtensionLocations,
+  listSettings,
+  type Schema,
+} from './settings.ts'
 
 /** x-serfnode.schema.json: a Compose file, of which only `x-serfnode` is checked. */
 export const composeSchema = (): Schema => {
   const keys = listSettings().flatMap((setting) => [setting, ...setting.keys])
-  const properties = listPlaces().map(({ name, section, parser }) => {
+  const properties = listExtensionLocations().map(({ name, section, parser }) => {
     const extension = {
       description: `Serfnode's settings for ${section ? `this ${name}` : 'the project'}. Docker Compose ignores them.`,
       ...widen({ anyOf: [parser.schema, NO_VALUE] }, { keys }),

@@ -28,9 +28,9 @@ export type Schema = {
 const NO_FILES = { resolve: (path) => path, lookup: (_) => undefined } as ParseContext
 
 /** `section` is the top-level key whose entries have that `x-serfnode`. */
-export type Place = { name: string; section?: string; parser: ValueParser<unknown> }
+export type ExtensionLocation = { name: string; section?: string; parser: ValueParser<unknown> }
 
-export const listPlaces = (): Place[] => [
+export const listExtensionLocations = (): ExtensionLocation[] => [
   { name: 'top level', parser: projectExtension(NO_FILES) },
   { name: 'service', section: 'services', parser: serviceExtension(NO_FILES) },
   { name: 'volume', section: 'volumes', parser: volumeExtension },
@@ -53,7 +53,7 @@ export type Setting = Omit<SettingDoc, 'keys'> & Key & { places: string[]; keys:
 
 /** Throws unless the parsers and `docs` know the same keys. */
 export const listSettings = (docs = SETTING_DOCS): Setting[] => {
-  const parsed = listPlaces().flatMap(({ name, parser }) =>
+  const parsed = listExtensionLocations().flatMap(({ name, parser }) =>
     listParsedKeys(parser.schema).map((key) => ({ ...key, place: name })),
   )
   const join = (path: string, doc: KeyDoc): Key => {

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { parse, parseAllDocuments } from 'yaml'
 import {
-  listPlaces,
+  listExtensionLocations,
   listSettings,
 } from '../../../../src/spec/compose/extension-reference/settings.ts'
 import { ROOT } from '../../../support/docs.ts'
@@ -75,7 +75,7 @@ const listPaths = (value: unknown): string[][] =>
   ])
 
 /** Each value of each sample, with a way to get the sample with something else there. */
-const SPOTS = listPlaces().flatMap((place) =>
+const SPOTS = listExtensionLocations().flatMap((place) =>
   (SAMPLES[place.name] ?? []).flatMap((sample) =>
     listPaths(sample).map((path) => {
       const key = path.at(-1)!
@@ -97,7 +97,7 @@ test('the samples have every key of x-serfnode, and parser and schema take them'
   const sampled = SPOTS.map(({ path }) => path.filter((step) => !/^\d|:/.test(step)).join('.'))
   for (const { path } of listSettings().flatMap((setting) => [setting, ...setting.keys]))
     assert.ok(sampled.includes(path), path)
-  for (const place of listPlaces()) {
+  for (const place of listExtensionLocations()) {
     for (const sample of SAMPLES[place.name] ?? [])
       assert.deepEqual([parserTakes(place, sample), schemaTakes(place, sample)], [true, true])
   }
@@ -158,7 +158,7 @@ for (const [name, text] of [
   ['network', 'on_cut: both'],
 ] as const) {
   test(`the schema refuses what the parser refuses: ${name}: ${text}`, () => {
-    const place = listPlaces().find((each) => each.name === name)!
+    const place = listExtensionLocations().find((each) => each.name === name)!
     const value = parse(text)
     assert.deepEqual([parserTakes(place, value), schemaTakes(place, value)], [false, false])
   })
@@ -200,7 +200,7 @@ test('the schema takes every x-serfnode of the manual and the examples that the 
       .flatMap((text) => [...parseAllDocuments(text, { merge: true })])
       .flatMap((document) => findAll(document.toJS()))
       // A guide may show a fragment, so each place is tried.
-      .flatMap((value) => listPlaces().map((place) => ({ file, place, value })))
+      .flatMap((value) => listExtensionLocations().map((place) => ({ file, place, value })))
       .filter(({ place, value }) => parserTakes(place, value, lookup)),
   )
   assert.ok(taken.length > 30, `${taken.length} examples`)

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Ajv } from 'ajv'
 import type { ComposeValue } from '../../../../src/spec/compose/compose-value.ts'
-import type { Place } from '../../../../src/spec/compose/extension-reference/settings.ts'
+import type { ExtensionLocation } from '../../../../src/spec/compose/extension-reference/settings.ts'
 import { interpolate } from '../../../../src/spec/compose/interpolate.ts'
 import { toYamlValue } from '../../../../src/spec/compose/parse/context.ts'
 import { createDiagnostics } from '../../../../src/spec/yaml/config-error.ts'
@@ -16,14 +16,18 @@ export const isValidFile = new Ajv({
   keywords: ['patternErrorMessage'],
 }).compile(JSON.parse(read('x-serfnode.schema.json')))
 
-export const schemaTakes = ({ section }: Place, value: unknown): boolean => {
+export const schemaTakes = ({ section }: ExtensionLocation, value: unknown): boolean => {
   const owner = { 'x-serfnode': value }
   return isValidFile(section ? { [section]: { any: owner } } : owner)
 }
 
 type Lookup = (name: string) => string
 
-export const parserTakes = (place: Place, value: unknown, lookup: Lookup = () => ''): boolean => {
+export const parserTakes = (
+  place: ExtensionLocation,
+  value: unknown,
+  lookup: Lookup = () => '',
+): boolean => {
   const diagnostics = createDiagnostics()
   const context = { resolve: String, lookup, locate: () => ({ file: 'compose.yaml' }), diagnostics }
   place.parser.read(toYamlValue(withVariables(value, lookup), ['x-serfnode'], context))

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { parse, parseDocument } from 'yaml'
 import { LEGO_IMAGE } from '../../../../src/runtime/ingress/lego.ts'
 import {
-  listPlaces,
+  listExtensionLocations,
   listSettings,
   SETTING_DOCS,
 } from '../../../../src/spec/compose/extension-reference/settings.ts'
@@ -34,7 +34,7 @@ test('the reference knows each top-level section whose entries take x-serfnode',
   const sections = Object.entries(parsers).flatMap(([section, { schema }]) =>
     JSON.stringify(schema).includes('"x-serfnode"') ? [section] : [],
   )
-  const known = listPlaces().flatMap(({ section }) => section ?? [])
+  const known = listExtensionLocations().flatMap(({ section }) => section ?? [])
   assert.deepEqual(known.toSorted(), ['services', ...sections].toSorted())
 })
 
