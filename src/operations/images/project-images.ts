@@ -46,6 +46,8 @@ export type ProjectImageOptions = {
   pull?: string
   quietPull?: boolean
   quietBuild?: boolean
+  /** Whether to name the services that `--build` would have built. */
+  reportsSkippedBuilds?: boolean
 }
 
 /** How images are fetched. With `isPretended`, an image that is at hand stands in for the new one. */
@@ -196,6 +198,14 @@ const describeImages = async (
   return infos
 }
 
+/** As in Compose, a change to the code is not noticed, which surprises those who do not know that. */
+const reportSkippedBuilds = (names: readonly string[], { progress, context }: ImageDeps): void => {
+  if (names.length === 0 || context.err.hidesProgress) return
+  progress.done()
+  const list = names.join(', ')
+  context.err.line(printable(`not building ${list} again; after a change to the code, add --build`))
+}
+
 /** Pulls or builds the images of these services as needed, and returns them by service name. */
 export const prepareProjectImages = async (
   project: LoadedProject,
@@ -226,6 +236,10 @@ export const prepareProjectImages = async (
     replaceImage(found, use, await findNewImage(use, found, deps))
 
   const infos = await describeImages(project, uses, found, deps)
+  const skipped = names.filter(
+    (name) => findService(project, name).build && !builtRefs.includes(imageName(project, name)),
+  )
+  if (mayBuild && options.reportsSkippedBuilds) reportSkippedBuilds(skipped, deps)
   return new Map(mains.map((main) => [main.service, toServiceImages(project, main, infos)]))
 }
 

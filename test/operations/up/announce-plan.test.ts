@@ -79,6 +79,14 @@ describe('the plan of up', () => {
     assert.match(await up('user: ann', '', 'up --yes'), /^will remove api$/m)
   })
 
+  test('says that an image is not built again, unless that was asked for', async (t) => {
+    const { up, write } = await openShop(t)
+    write('Dockerfile', 'FROM app')
+    assert.match(await up('build: .', OTHER), /^not building web again; .* add --build$/m)
+    assert.doesNotMatch(await up('build: .', OTHER, 'up --no-build'), /not building/)
+    assert.doesNotMatch(await up('', OTHER), /not building/)
+  })
+
   test('names alert receivers, and never their URLs', async (t) => {
     const { up } = await openShop(t)
     const both = (number: number, more = '') => alerts(`[${hook(1)}, ${hook(number)}]`, more)

@@ -46,6 +46,7 @@ export const up = defineCommand<UpCommandOptions>({
       ...options,
       asksAboutOrphans: true,
       offersTakeOver: true,
+      reportsSkippedBuilds: true,
       ...(options.yes && { removeOrphans: true }),
     }
     if (options.dryRun) {
