@@ -6,7 +6,7 @@ import { joinHostPort } from '../../lib/net.ts'
 import { serviceKeyOf } from '../../lib/replica-key.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { type Screen, warn } from '../../lib/terminal/screen.ts'
-import { codeOf, hasCode, type ReasonCode } from '../../spec/task/reason-code.ts'
+import { codeOf, hasCode, mayHaveLog, type ReasonCode } from '../../spec/task/reason-code.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import { formatChildReason } from '../../views/text/task-reason.ts'
 import type { OperationContext } from '../context.ts'
@@ -54,13 +54,20 @@ export const findServiceFailure = (
     `${service.name} ${describeFailure(service)}: ${service.trouble?.reason ?? 'reason unknown'}`,
     ...listLastLines(service, logOf(service)).map((line) => `  ${line}`),
   ])
-  const hasLog = rootCause.replicas.length > 0 && !rootCause.is_blocked
   const more = logOf(rootCause)
     ? `logs --previous ${serviceKeyOf(rootCause)}`
-    : `${hasLog ? 'logs' : 'explain'} ${rootCause.name}`
+    : `${hasLog(rootCause) ? 'logs' : 'explain'} ${rootCause.name}`
   const hint = [`to see more: ${command} ${more}`, ...advice].join('\n')
   return new CommandError('failed', lines.join('\n'), { hint })
 }
+
+/** After a rollback, the replicas have the log of another version. */
+const hasLog = ({ replicas, trouble, is_blocked }: ServiceView): boolean =>
+  !is_blocked &&
+  replicas.some((replica) => {
+    const { version = trouble?.version } = replica
+    return version === trouble?.version && mayHaveLog(replica)
+  })
 
 const listFailed = (
   services: readonly ServiceView[],

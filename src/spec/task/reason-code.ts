@@ -27,6 +27,11 @@ export const codeOf = ({ code, reason = '' }: ReportedReason = {}): ReasonCode =
 export const hasCode = (reported: ReportedReason | undefined, code: ReasonCode): boolean =>
   codeOf(reported) === code
 
+/** False if the last attempt to create or start its container failed, which leaves nothing to read. */
+export const mayHaveLog = (status: { state: string } & Parameters<typeof lastReason>[0]): boolean =>
+  !['backoff', 'failed'].includes(status.state) ||
+  ['exit', 'hook'].includes(codeOf(lastReason(status)))
+
 export const lastReason = (
   status: { last_reason?: string | undefined; reason_code?: string | undefined } | undefined,
 ): ReportedReason => ({ code: status?.reason_code, reason: status?.last_reason })

@@ -1,6 +1,7 @@
 import { serviceKeyOf, toServiceKey } from '../../lib/replica-key.ts'
 import { withLastLine } from '../../lib/strings.ts'
 import { explainFailingRun } from '../../scheduler/jobs/failing-run.ts'
+import { mayHaveLog } from '../../spec/task/reason-code.ts'
 import type { TaskStatus } from '../../spec/task/status.ts'
 import { CRASH_LOOP, UNKNOWN } from '../../spec/task/task-state.ts'
 import type { HostView, ReplicaView } from '../placement-view.ts'
@@ -11,7 +12,12 @@ import { type DiagnosisInput, hostFaultId, type LinkedFault } from './problem.ts
 import { diagnoseReplica, isHostReporting } from './replica-diagnosis.ts'
 
 /** Why a replica does not work. `hosts` are those whose absence would explain it. */
-type Failing = { state: string; detail: string | undefined; hosts: readonly HostView[] }
+type Failing = {
+  state: string
+  detail: string | undefined
+  hosts: readonly HostView[]
+  hasLog?: boolean
+}
 
 const FAILING_STATES = [CRASH_LOOP, 'backoff', 'failed', 'unhealthy']
 const STARTING_STATES = ['waiting', 'pulling', 'starting']
@@ -79,7 +85,7 @@ const findOutage = (
     severity: working === 0 ? 'critical' : 'warning',
     summary: `${key} ${phrase}`,
     detail: (looping ?? failing[0])?.detail ?? service.trouble?.reason,
-    steps: failing.some(({ state }) => FAILING_STATES.includes(state))
+    steps: failing.some(({ hasLog }) => hasLog)
       ? [{ text: 'read its log', command: `serfnode logs ${key}` }]
       : [{ text: 'see why', command: `serfnode explain ${key}` }],
     causes: isOwnFault
@@ -96,7 +102,7 @@ const findFailing = (
   const { ready, stuck, unfit } = replica
   const { state, host, status } = diagnoseReplica(replica, placement.hosts)
   if (status && FAILING_STATES.includes(state))
-    return { state, detail: describeStatus(status, host), hosts: [] }
+    return { state, detail: describeStatus(status, host), hosts: [], hasLog: mayHaveLog(status) }
   if (ready || replica.status?.state === 'stopped') return undefined
   if (state === UNKNOWN) return { state, detail: stuck, hosts: host ? [host] : [] }
   if (!STARTING_STATES.includes(state)) return undefined

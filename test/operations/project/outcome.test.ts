@@ -58,6 +58,19 @@ describe('a service that has failed', () => {
     assert.deepEqual([web, { ...cache, replicas: web.replicas }].map(couldNotStart), [true, false])
   })
 
+  test('is looked up in its log only if a container of the failed version has run', () => {
+    const hint = (changes: object) => {
+      const replicas = cache.replicas.map((replica) => ({ ...replica, ...changes }))
+      return findServiceFailure([{ ...cache, replicas }], new Map([['cache', 'a']]))?.facts['hint']
+    }
+    const [logs, explain] = ['logs', 'explain'].map((verb) => `to see more: serfnode ${verb} cache`)
+    assert.equal(hint({ state: 'backoff', reason_code: 'exit' }), logs)
+    assert.equal(hint({ state: 'failed', reason_code: 'hook' }), logs)
+    assert.equal(hint({ state: 'backoff', reason_code: 'other' }), explain)
+    assert.equal(hint({ state: 'backoff', reason_code: 'port-in-use' }), explain)
+    assert.equal(hint({ state: 'running', version: 'the previous one' }), explain)
+  })
+
   test('is not said to be down if it is only blocked, and its log is no help then', () => {
     const blocked = { ...cache, is_blocked: true, wanted: 3 }
     const replicas = cache.replicas.map((replica) => ({ ...replica, version: 'a' }))

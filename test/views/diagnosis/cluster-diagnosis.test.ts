@@ -137,6 +137,19 @@ describe('the diagnosis of services', () => {
     )
   })
 
+  test('points to the log of a container that has crashed, and not of one that could not start', () => {
+    const sim = deploy({ mail: spec(), web: spec() })
+    reportStatus(sim, 'mail/1', CRASH_LOOP)
+    reportStatus(sim, 'web/1', {
+      state: 'backoff',
+      last_reason: 'no such file',
+      reason_code: 'other',
+    })
+    sim.run(20_000)
+    const commands = diagnoseView(sim.host('h3').view!).map(({ steps }) => steps[0]?.command)
+    assert.deepEqual(commands.sort(), ['serfnode explain shop/web', 'serfnode logs shop/mail'])
+  })
+
   test('does not blame a dependency that still has a replica, and lists an outage first', () => {
     const sim = deploy({ db: spec({ replicas: 2 }), web: needing('db', 'service_started') })
     for (const replica of ['db/1', 'web/1']) reportStatus(sim, replica, UNHEALTHY)
