@@ -1,7 +1,8 @@
 import type { InferReadonly } from '../lib/described-schemas.ts'
-import { splitServiceKey } from '../lib/replica-key.ts'
+import { projectOfKey, splitServiceKey } from '../lib/replica-key.ts'
+import { findMainService, listDirectUsers } from '../scheduler/custody/data-unit.ts'
 import { findSubstituteHost, isOrphaned } from '../scheduler/custody/orphaned-volumes.ts'
-import type { ClusterState } from '../scheduler/state.ts'
+import type { ClusterState, VolumeRecord } from '../scheduler/state.ts'
 import type { PlacementSchema } from './schema/placement.ts'
 
 /** A volume in the response of `GET /v1/hosts`. `host` is an id. */
@@ -12,7 +13,7 @@ export const toVolumeViews = (cluster: ClusterState): VolumeView[] =>
     .filter((volume) => cluster.hosts.has(volume.host) || isOrphaned(cluster, volume))
     .map((volume) => {
       const { name, host, state, anonymous } = volume
-      const [project, service] = splitServiceKey(volume.service)
+      const [project, service] = splitServiceKey(findOwner(cluster, volume))
       const substitute = findSubstituteHost(cluster, volume)
       return {
         name,
@@ -25,6 +26,16 @@ export const toVolumeViews = (cluster: ClusterState): VolumeView[] =>
         ...(substitute && { substitute_host: substitute }),
       }
     })
+
+/** A record names the service that mounted the volume first, which may be a job that only shares it. */
+const findOwner = (cluster: ClusterState, volume: VolumeRecord): string => {
+  const { service } = volume
+  if (!cluster.services.get(service)?.spec.is_job) return service
+  const users = listDirectUsers(cluster, [volume]).filter(
+    (key) => projectOfKey(key) === projectOfKey(service),
+  )
+  return findMainService(cluster, [service, ...users]) ?? service
+}
 
 /** The length to which `ps` abbreviates the name of an anonymous volume. */
 const MIN_PREFIX_LENGTH = 12

@@ -1,7 +1,12 @@
 // When a copy on this host takes over by itself. Pure.
 
 import { findActivity } from '../../scheduler/custody/activity.ts'
-import { findStandbyPolicy, hostSupports, listUsers } from '../../scheduler/custody/data-unit.ts'
+import {
+  findMainService,
+  findStandbyPolicy,
+  hostSupports,
+  listUsers,
+} from '../../scheduler/custody/data-unit.ts'
 import { listCommitments } from '../../scheduler/custody/protection.ts'
 import type { HostedSeries } from '../../scheduler/custody/standby-series.ts'
 import { isDown, quorumMargin } from '../../scheduler/liveness.ts'
@@ -58,7 +63,8 @@ export const findFailoverObstacle = (
   const failover = findStandbyPolicy(state, volumes)?.failover
   if (!failover || !copy) return undefined
   const name = hostName(state, from)
-  const byHand = `if ${name} will not come back, give up the writes since the copy: serfnode promote ${listUsers(state, volumes)[0]}`
+  const service = findMainService(state, listUsers(state, volumes))
+  const byHand = `if ${name} will not come back, start on the copy, without any later writes: serfnode promote ${service}`
   if (liveness.get(from) === 'unattended')
     return `the service still runs on ${name}, whose node is stopped; start that node`
   if (quorumMargin(withoutHost(view, from).liveness) <= 0)

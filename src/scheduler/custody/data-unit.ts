@@ -1,7 +1,7 @@
 // The services and volumes that can only move together.
 import { projectOfKey } from '../../lib/replica-key.ts'
 import { advertisedCapabilities, CUSTODY_CAPABILITY } from '../../spec/service/capabilities.ts'
-import type { ServiceSpec } from '../../spec/service/service-spec.ts'
+import { isJob, type ServiceSpec } from '../../spec/service/service-spec.ts'
 import type { StandbyPolicy } from '../../spec/service/standby.ts'
 import { findGroups } from '../groups/namespace-groups.ts'
 import type { ClusterState } from '../state.ts'
@@ -26,7 +26,10 @@ export const listLinkedServices = (
   return [...linked].sort()
 }
 
-const listDirectUsers = ({ services }: ClusterState, volumes: readonly DataVolume[]): string[] =>
+export const listDirectUsers = (
+  { services }: ClusterState,
+  volumes: readonly DataVolume[],
+): string[] =>
   [...services].flatMap(([serviceKey, { spec, deleting }]) => {
     const isUsed = ({ name, service, anonymous }: DataVolume): boolean =>
       anonymous ? service === serviceKey : spec.placement.volumes.includes(name)
@@ -35,6 +38,16 @@ const listDirectUsers = ({ services }: ClusterState, volumes: readonly DataVolum
 
 export const listUsers = (state: ClusterState, volumes: readonly DataVolume[]): string[] =>
   listLinkedServices(state, listDirectUsers(state, volumes))
+
+/** The one to name for services that share data: a database rather than its backup job. */
+export const findMainService = (
+  { services }: ClusterState,
+  serviceKeys: readonly string[],
+): string | undefined =>
+  serviceKeys.find((key) => {
+    const spec = services.get(key)?.spec
+    return spec && !isJob(spec) && !spec.placement.is_global
+  }) ?? serviceKeys[0]
 
 export const listSpecs = (
   { services }: ClusterState,
