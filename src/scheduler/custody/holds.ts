@@ -40,6 +40,11 @@ export type DataHold = {
   advice?: string | undefined
 }
 
+const AWAITS_NEWER_DATA: DataHold = {
+  awaits: 'the other hosts to report whether they have newer data',
+  stops: false,
+}
+
 type HoldContext = HoldView & { replica: VolumeUser; hostId: string; custody: HostCustody }
 
 type HoldRule = (context: HoldContext) => DataHold | undefined
@@ -161,9 +166,7 @@ const unsyncedHolder: HoldRule = ({ state, liveness, replica, hostId, custody })
   const mustWait = policies.some(
     ({ failover }) => state.hosts.get(hostId)?.isSyncing || (failover && isOutnumbered),
   )
-  return mustWait
-    ? { awaits: 'the other hosts to report whether they have newer data', stops: false }
-    : undefined
+  return mustWait ? AWAITS_NEWER_DATA : undefined
 }
 
 /** A copy that is no longer renewed may have been promoted too, and no series names its host. */
@@ -176,9 +179,7 @@ const unsyncedBesideCopy: HoldRule = ({ state, replica, hostId, custody }) => {
       state.hosts.has(each.from) && !isDoneOn(state, each, each.from) ? each.from : [],
     ),
   ]
-  return others.some((id) => !asked.includes(id))
-    ? { awaits: 'the other hosts to report whether they have newer data', stops: false }
-    : undefined
+  return others.some((id) => !asked.includes(id)) ? AWAITS_NEWER_DATA : undefined
 }
 
 const lastPassOfMove: HoldRule = ({ state, replica, custody }) => {

@@ -59,13 +59,14 @@ export const planLeave = (
   }
 }
 
-const listRescuable = (placement: PlacementView, hostId: string): string[] =>
-  listCopies(placement)
+const listRescuable = (placement: PlacementView, hostId: string): string[] => {
+  const copies = listCopies(placement)
     .filter(({ from, to }) => to === hostId && from !== hostId)
     .filter(
       ({ from }) => !placement.hosts.some((host) => host.id === from && isHostReporting(host)),
     )
-    .flatMap(({ volumes }) => volumes)
+  return [...new Set(copies.flatMap(({ volumes }) => volumes))]
+}
 
 /** Empty if the host can leave without any interruption. */
 export const describeLeave = (
@@ -81,7 +82,7 @@ export const describeLeave = (
       `${stopping.join(', ')} will stop${isLast ? '' : ` on ${name}, and cannot move to another host`}`,
     (isLast || stopping.length > 0) && `volumes and data folders stay on ${name}`,
     rescuable.length > 0 &&
-      `the host of ${listVolumes({ volumes: [...new Set(rescuable)] })} has left or does not answer, and the copy on ${name} can then no longer be promoted`,
+      `the host of ${listVolumes({ volumes: rescuable })} has left or does not answer, and the copy on ${name} can then no longer be promoted`,
   ]
     .filter(Boolean)
     .join('; ')

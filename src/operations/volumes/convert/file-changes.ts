@@ -112,7 +112,6 @@ const adviseStandby = (
     : [
         'for a standby copy on another host, declare the volume as',
         `  ${quote(key)}: {x-serfnode: {standby: 5m}}`,
-        'for a copy that takes over by itself, which needs three hosts, write this in place of 5m',
-        '  {every: 5m, failover: {max_loss: 15m}}',
+        'for a copy that takes over by itself, see failover in docs/data/standby.md',
       ]
 }
