@@ -4,13 +4,24 @@ export const formatSeconds = (ms: number): string => `${(ms / 1000).toFixed(1)} 
 
 const indent = (text: string): string => text.trimEnd().replace(/^(?=.)/gm, '     ')
 
-/** One line for a finished file, plus one for each skipped or failed test. */
+const EXCERPT_LINES = 20
+
+const excerpt = (detail: string): string[] => indent(detail).split('\n', EXCERPT_LINES)
+
+/**
+ * One line for a finished file, plus one for each skipped or failed test. The first failure is shown
+ * at once, because the summary may be hours away.
+ */
 export const formatResult = ({ file, passed, skipped, failures, ms }: FileResult): string => {
   const fails = failures.length > 0 ? `, ${failures.length} failed` : ''
   const skips = skipped.length > 0 ? `, ${skipped.length} skipped` : ''
   const head = `${failures.length > 0 ? 'FAIL' : 'ok  '} ${file}: ${passed} passed${fails}${skips}`
   const skippedLines = skipped.map((title) => `     skipped: ${title}`)
-  const failedLines = failures.map(({ title }) => `     failed: ${title}`)
+  const first = failures.find(({ isCancelled }) => !isCancelled)
+  const failedLines = failures.flatMap((failure) => [
+    `     failed: ${failure.title}`,
+    ...(failure === first ? excerpt(failure.detail) : []),
+  ])
   return [`${head} (${formatSeconds(ms)})`, ...skippedLines, ...failedLines].join('\n')
 }
 
@@ -33,14 +44,12 @@ export const formatSlowest = (results: readonly FileResult[]): string => {
   return ['\nslowest files (total, waiting)', ...lines].join('\n')
 }
 
-const REPEATED_LINES = 20
-
 /** Later failures of a story often follow from its first, and push it out of the end of a log. */
 const listFailures = ({ file, failures }: FileResult): string[] => {
   const first = failures.findIndex(({ isCancelled }) => !isCancelled)
   return failures.map(({ title, detail }, index) => {
     const isFirstOfSeveral = index === first && failures.length > 1
-    const repeated = isFirstOfSeveral ? indent(detail).split('\n', REPEATED_LINES) : []
+    const repeated = isFirstOfSeveral ? excerpt(detail) : []
     return [`FAIL ${file}: ${title}`, ...repeated].join('\n')
   })
 }
