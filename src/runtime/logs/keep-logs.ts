@@ -7,8 +7,11 @@ import type { RuntimeDocker } from '../docker.ts'
 import { LABEL } from '../labels.ts'
 import type { LogKeeper, LogKeeperOptions } from './log-keeper.ts'
 
-/** A removal waits for the first line at most this long, and not for the others or for the disk. */
-const MAX_WAIT_MS = 2_000
+/**
+ * A removal waits for the first line at most this long, and not for the others or for the disk. An
+ * overloaded engine takes several seconds to open a log.
+ */
+const MAX_WAIT_MS = 8_000
 
 export const keepLogs = (
   options: LogKeeperOptions & { log: Pick<Logger, 'warn'>; signal: AbortSignal },

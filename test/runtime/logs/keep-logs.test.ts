@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import type { Docker } from '../../../src/drivers/docker/client.ts'
 import { deferred } from '../../../src/lib/async.ts'
+import { pause } from '../../../src/lib/time.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
 import { keepLogs } from '../../../src/runtime/logs/keep-logs.ts'
 import type { PreviousLog, PreviousLogQuery } from '../../../src/spec/task/previous-log.ts'
@@ -92,6 +93,16 @@ test('huge lines are cut, and the file stays within its size', async (t) => {
   await replace()
   assert.equal((await read())[0]?.lines[0]?.text.length, 8_001)
   assert.ok((await stat(join(folder, (await readdir(folder))[0]!))).size < 260 * 1024)
+})
+
+test('an overloaded engine, which takes 3 s to open a log, loses no line', async (t) => {
+  const { engine, replace, read } = await openHost(t, async function* (): ReturnType<Docker['logs']> {
+    await pause(3_000)
+    if (engine.containers().length === 0) throw new Error('dead or marked for removal')
+    yield chunk('hello')
+  })
+  await replace()
+  assert.deepEqual(textsOf((await read())[0]), ['hello'])
 })
 
 test('a log that hangs does not keep its container, and one that breaks keeps its lines so far', async (t) => {
