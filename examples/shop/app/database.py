@@ -6,9 +6,9 @@ from pg8000.native import Connection, Error
 idle = []
 
 
-def connect():
+def connect(timeout=10):
     user, host, password = (os.environ[name] for name in ("PGUSER", "PGHOST", "PGPASSWORD"))
-    return Connection(user, host=host, password=password, timeout=10)
+    return Connection(user, host=host, password=password, timeout=timeout)
 
 
 def query(sql, **values):

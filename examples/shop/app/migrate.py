@@ -1,6 +1,9 @@
 """Runs while the previous release still serves, so it only adds to the schema."""
 
-from database import query
+from database import connect
+
+# A migration may take longer than a request.
+query = connect(timeout=None).run
 
 query("""
     CREATE TABLE IF NOT EXISTS orders (

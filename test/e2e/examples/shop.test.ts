@@ -62,7 +62,11 @@ describe('the shop on three servers with a firewall, two interfaces and the newe
   }
   const lose = async (name: string) => {
     await untilProtected()
-    const hasDatabase = (await findDatabase()) === name
+    if ((await findDatabase()) !== name) {
+      await shell(`serfnode move db ${name}`)
+      await untilProtected()
+      assert.deepEqual((await endStep(`move of the database to ${name}`)).lost, [])
+    }
     const copyBegan = Date.now()
     // The power is cut 30 orders after a copy whose time is known.
     await shell('serfnode volume copy db')
@@ -79,8 +83,8 @@ describe('the shop on three servers with a firewall, two interfaces and the newe
     }
     await untilMatch(rented.alerts, new RegExp(`${name} is (lost|unreachable)`))
     await eventually(isWhole, { every: 1_000, within: FAILOVER_PATIENCE_MS })
-    const { lost } = await endStep(`loss of ${name}${hasDatabase ? ', with the database' : ''}`)
-    const unexpected = lost.filter(({ end }) => !hasDatabase || end < copyBegan)
+    const { lost } = await endStep(`loss of ${name}, with the database`)
+    const unexpected = lost.filter(({ end }) => end < copyBegan)
     assert.deepEqual(unexpected, [])
     assert.notEqual(await findDatabase(), name)
   }
@@ -117,14 +121,14 @@ describe('the shop on three servers with a firewall, two interfaces and the newe
   })
 
   test("keeps the cluster's ports off the public addresses", async () => {
-    for (const server of rented.servers)
-      for (const port of [7840, 7946, 7947]) {
-        const connect = `exec 3<>/dev/tcp/${publicAddress(server)}/${port}`
-        const { code } = await rented.laptop.host.tryExec(['bash', '-c', connect], {
-          timeoutMs: 1_000,
-        })
-        assert.notEqual(code, 0, `${server.name}:${port}`)
-      }
+    for (const server of rented.servers) {
+      const probes = [443, 7840, 7946, 7947].map(async (port) => {
+        const connect = ['bash', '-c', `exec 3<>/dev/tcp/${publicAddress(server)}/${port}`]
+        const { code } = await rented.laptop.host.tryExec(connect, { timeoutMs: 3_000 })
+        return code === 0 ? [port] : []
+      })
+      assert.deepEqual((await Promise.all(probes)).flat(), [443], server.name)
+    }
   })
 
   test('an upgrade of Serfnode costs no order', async () => {
