@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
+import { CPU_SHARES } from '../../../src/runtime/health/protect-container.ts'
 import { eventually, untilEqual, untilMatch } from '../../support/eventually.ts'
 import { commandOn } from '../../support/lab/command.ts'
 import type { LabHost } from '../../support/lab/host.ts'
@@ -22,7 +23,8 @@ import { leftoverNetwork } from '../../support/leftover-network.ts'
 
 const shop = (text: string) => ({
   services: {
-    web: { ...serving(text), ports: ['8080:80'], depends_on: ['db'] },
+    // A busy node would take nearly all of the little CPU time that a simulated host has.
+    web: { ...serving(text), cpu_shares: CPU_SHARES, ports: ['8080:80'], depends_on: ['db'] },
     db: { ...serving('data'), volumes: ['data:/data'] },
   },
   volumes: { data: {} },
