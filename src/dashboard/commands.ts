@@ -43,7 +43,7 @@ const describeLoss = (command: string): string | undefined => {
   if (command.startsWith('serfnode volume forget '))
     return `Loses the data of ${name}: its service starts with an empty volume.`
   if (command.startsWith('serfnode promote '))
-    return `Gives up what ${name} has written since its last copy.`
+    return `Gives up what was written to the volumes of ${name} since their last copy.`
   if (command.startsWith('serfnode volume accept '))
     return 'Its copy may be newer. If the other host has taken over, what is written here from now on is set aside later.'
   return undefined

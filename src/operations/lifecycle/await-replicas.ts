@@ -1,6 +1,7 @@
 import { describeUnreachable, isHostReachable } from '../../connect/engine/host-engines.ts'
 import { deadlineSignal } from '../../lib/time.ts'
 import type { Verdict } from '../../runtime/replicas/start-verdict.ts'
+import { mayHaveLog } from '../../spec/task/reason-code.ts'
 import type { PlacementView, ReplicaView } from '../../views/placement-view.ts'
 import type { ReplicaControl } from './replica-control.ts'
 import { findView, type ReplicaProblem, type ReplicaTarget, targetName } from './replica-target.ts'
@@ -24,7 +25,8 @@ export const awaitReplicas = async (
   const pending = new Set(targets.filter(({ view }) => view))
   const problems: ReplicaProblem[] = []
   const fail = (target: ReplicaTarget, text: string, view = target.view): void => {
-    const hint = `see why with: serfnode ${view?.stuck ? 'explain' : 'logs'} ${targetName(target)}`
+    const hasLog = !view?.stuck && (!view?.status || mayHaveLog(view.status))
+    const hint = `see why with: serfnode ${hasLog ? 'logs' : 'explain'} ${targetName(target)}`
     problems.push({ target, message: `${target.container} ${text}`, hint, isInStatus: true })
   }
   if (pending.size === 0) return []

@@ -101,7 +101,7 @@ const deployAndConfirm = async (
   let afterInterrupt: string | undefined
   try {
     const { services, failure, summary } = await applyUp(prepared, options, context, () => {
-      afterInterrupt = `the hosts go on deploying ${name}; see how far they are: ${serfnode} ps`
+      afterInterrupt = `the hosts go on deploying ${name}; to wait for them and finish the rest, repeat the command`
     })
     if (!context.err.hidesProgress) for (const line of summary) context.err.line(printable(line))
     if (failure) throw failure

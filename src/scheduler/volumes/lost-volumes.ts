@@ -3,6 +3,7 @@
 import { toReplicaKey } from '../../lib/replica-key.ts'
 import type { ServiceAssignment } from '../../runtime/replicas/assignments.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
+import { findMainService } from '../custody/data-unit.ts'
 import { findHolder } from '../custody/handovers.ts'
 import { findSubstituteHost, isOrphaned } from '../custody/orphaned-volumes.ts'
 import { listCompleteCopies } from '../custody/stored-copies.ts'
@@ -94,7 +95,7 @@ const adviseCopy = ({ name, service }: VolumeRecord, state: ClusterState): strin
   const [copy] = listCompleteCopies(state, name)
   return (
     copy &&
-    `use its copy on ${hostName(state, copy.to)}: serfnode promote ${copy.services[0] ?? service}`
+    `use its copy on ${hostName(state, copy.to)}: serfnode promote ${findMainService(state, copy.services) ?? service}`
   )
 }
 

@@ -59,6 +59,12 @@ const about = (service: ServiceView) => ({
   service: service.name,
 })
 
+const adviseReading = (key: string, hasLog: boolean): LinkedFault['steps'] => [
+  hasLog
+    ? { text: 'read its log', command: `serfnode logs ${key}` }
+    : { text: 'see why', command: `serfnode explain ${key}` },
+]
+
 const findOutage = (
   service: ServiceView,
   replicas: readonly ReplicaView[],
@@ -85,9 +91,10 @@ const findOutage = (
     severity: working === 0 ? 'critical' : 'warning',
     summary: `${key} ${phrase}`,
     detail: (looping ?? failing[0])?.detail ?? service.trouble?.reason,
-    steps: failing.some(({ hasLog }) => hasLog)
-      ? [{ text: 'read its log', command: `serfnode logs ${key}` }]
-      : [{ text: 'see why', command: `serfnode explain ${key}` }],
+    steps: adviseReading(
+      key,
+      failing.some(({ hasLog }) => hasLog),
+    ),
     causes: isOwnFault
       ? []
       : failing.flatMap(({ hosts }) => hosts.map(({ id }) => hostFaultId(id))),
@@ -156,7 +163,10 @@ const findRetriedJob = (
     severity: 'warning',
     summary: `the job ${key} keeps failing`,
     detail,
-    steps: [{ text: 'read its log', command: `serfnode logs ${key}` }],
+    steps: adviseReading(
+      key,
+      replicas.some(({ status }) => status && mayHaveLog(status)),
+    ),
   }
 }
 

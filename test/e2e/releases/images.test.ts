@@ -88,7 +88,9 @@ describe('the images of releases on two hosts', { skip: noLab() }, () => {
     await untilEqual(() => has(h2, broken.h2), false)
     await untilEqual(() => h1.docker('images', '-q', 'serfnode-release'), '')
     assert.equal(await has(h1, broken.h1), true)
-    assert.doesNotMatch(await up(h2, built('unbuilt')), /building|warning/)
+    const said = await up(h2, built('unbuilt'))
+    assert.match(said, /^not building web again/m)
+    assert.doesNotMatch(said, /(?<!not )building|warning/)
     assert.equal(await textOn(h2), 'good')
   })
 
