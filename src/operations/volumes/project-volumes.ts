@@ -6,6 +6,7 @@ import { splitServiceKey } from '../../lib/replica-key.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { recordChange } from '../../lib/terminal/resource-change.ts'
 import { originalLabels } from '../../runtime/volumes/copies/copy-volumes.ts'
+import { removeVolumeAndCopyHelpers } from '../../runtime/volumes/copies/leftover-helpers.ts'
 import { findLeftoverVolumes, removeStaleMarkers } from '../../runtime/volumes/leftover-volumes.ts'
 import { removeVolumeIfFree } from '../../runtime/volumes/remove-volume.ts'
 import type { ComposeProject } from '../../spec/compose/model.ts'
@@ -109,7 +110,7 @@ export const withRecordedVolumes = (
 
 /** Deletes the volumes of `scope` from one engine, and prints a line for each. */
 export const removeProjectVolumes = async (
-  docker: Pick<Docker, 'listVolumes' | 'removeVolume'>,
+  docker: Docker,
   scope: VolumeScope,
   { err }: Pick<OperationContext, 'err'>,
 ): Promise<void> => {
@@ -122,7 +123,7 @@ export const removeProjectVolumes = async (
       err.line(printable(`kept volume ${volume.Name}: only serfnode volume rm deletes old data`))
   }
   for (const { name, marker } of selectVolumes(volumes, scope)) {
-    if (!(await removeVolumeIfFree(docker, name))) {
+    if (!(await removeVolumeAndCopyHelpers(docker, name))) {
       err.line(printable(`kept volume ${name}: a container uses it`))
       continue
     }

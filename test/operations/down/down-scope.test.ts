@@ -90,6 +90,17 @@ describe('down', () => {
     ])
   })
 
+  test('-v ends a helper that copies a volume, unless another container keeps that volume', async (t) => {
+    const host = createStockedHost(t)
+    const [labels, standby] = [{ [PROJECT_LABEL]: 'shop' }, `shop_data.standby-${ID}`]
+    await createCopyVolume(host.docker, standby, labels)
+    await host.run('reader', { [LABEL.helper]: 'copy' }, { mounts: [`${standby}:/copy`] })
+    await host.docker.createVolume('shop_used', { labels })
+    await host.run('sender', { [LABEL.helper]: 'copy' }, { mounts: ['shop_used:/data'] })
+    await host.run('backup', {}, { mounts: ['shop_used:/data'] })
+    assert.deepEqual(await host.removes('down -p shop -v'), ['reader', standby])
+  })
+
   test('-v keeps the standby copy of an external volume', async (t) => {
     const host = await stockShops(t)
     await createCopyVolume(host.docker, `archive.standby-${ID}`, { [PROJECT_LABEL]: 'shop' })

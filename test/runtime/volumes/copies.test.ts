@@ -14,6 +14,7 @@ import {
   claimStandbyCopy,
   sendStandbyCopy,
 } from '../../../src/runtime/volumes/copies/standby-copies.ts'
+import { openWorkspace } from '../../../src/runtime/volumes/copies/workspace.ts'
 import { copyName } from '../../../src/spec/service/volume-copies.ts'
 import { docker } from '../../support/docker.ts'
 import { untilEqual } from '../../support/eventually.ts'
@@ -54,6 +55,13 @@ describe('the last pass of a move', () => {
       'a:one\nb:two\nmapped:two\nsame:two',
     )
   })
+})
+
+test('a helper that is to read a deleted volume fails, and does not create an empty one', async (t) => {
+  const name = `${(await startWriter(t, 'true')).name}-deleted`
+  const open = async () => (await openWorkspace(engine, { read: [name] }, signal)).close()
+  await assert.rejects(open(), /must-exist/)
+  assert.equal(await docker('volume', 'ls', '-qf', `name=${name}`), '')
 })
 
 describe('a standby copy', () => {

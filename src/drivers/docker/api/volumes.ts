@@ -34,6 +34,9 @@ export type VolumeApi = {
 /** Docker's prune skips a volume that has any option. This one means "no quota", which is the default. */
 export const PRUNE_EXEMPTION = { size: '0' }
 
+/** Docker creates a missing volume for a mount, but refuses this option. One that exists ignores it. */
+export const MUST_EXIST = { Name: 'local', Options: { 'must-exist': '' } }
+
 /** Whether Docker's prune deletes it while no container refers to it. */
 export const isPrunable = ({ Driver, Options }: DockerVolume): boolean =>
   Driver === 'local' && Object.keys(Options ?? {}).length === 0

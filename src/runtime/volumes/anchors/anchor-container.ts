@@ -1,7 +1,7 @@
 // An anchor is a container that only mounts a volume, so that no prune deletes it. It has to run,
 // because `docker system prune` first removes the containers that do not.
 
-import { type DockerVolume, isPrunable } from '../../../drivers/docker/api/volumes.ts'
+import { type DockerVolume, isPrunable, MUST_EXIST } from '../../../drivers/docker/api/volumes.ts'
 import type { ContainerCreate } from '../../../drivers/docker/container-types.ts'
 import { isPodman } from '../../../drivers/docker/engine-features.ts'
 import { helperConfig } from '../../../drivers/docker/helpers/helper-config.ts'
@@ -16,9 +16,6 @@ import { ignoreNotFound } from '../../remove-container.ts'
 export type AnchoredVolume = { volume: string; service?: string | undefined }
 
 export type VolumeAnchor = AnchoredVolume & { id: string; isRunning: boolean }
-
-/** Docker creates a missing volume for a mount, but refuses this option. One that exists ignores it. */
-const MUST_EXIST = { Name: 'local', Options: { 'must-exist': '' } }
 
 export const listAnchors = async (
   docker: Pick<RuntimeDocker, 'listContainers'>,

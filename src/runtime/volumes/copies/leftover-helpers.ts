@@ -3,8 +3,20 @@
 import type { Docker } from '../../../drivers/docker/client.ts'
 import type { ContainerSummary } from '../../../drivers/docker/container-types.ts'
 import { removeHelper } from '../../../drivers/docker/helpers/lifecycle.ts'
+import { isDockerError } from '../../../drivers/docker/errors.ts'
+import { pollUntil } from '../../../lib/time.ts'
 import { LABEL } from '../../labels.ts'
-import { hasProcess, mayWrite, VolumeCopyError, type VolumeEngine } from './copy-volumes.ts'
+import { ignoreNotFound } from '../../remove-container.ts'
+import {
+  hasProcess,
+  mayWrite,
+  removeHelpers,
+  VolumeCopyError,
+  type VolumeEngine,
+} from './copy-volumes.ts'
+
+/** How long an overloaded engine may take to remove a helper. */
+const HELPERS_END = { timeoutMs: 30_000, intervalMs: 200 }
 
 const listCopyHelpers = (docker: Docker): Promise<ContainerSummary[]> =>
   docker.listContainers({ all: true, labels: [`${LABEL.helper}=copy`] })
@@ -21,6 +33,28 @@ export const endEarlierWriters = async (
   await Promise.all(earlier.map(({ Id }) => removeHelper(docker, Id)))
   if ((await listWriters()).some(hasProcess))
     throw new VolumeCopyError(`an earlier transfer is still ending on ${name}`, { retryable: true })
+}
+
+/**
+ * Resolves to whether the volume is gone. Helpers that copy or read it are ended for that, unless
+ * another container keeps it anyway.
+ */
+export const removeVolumeAndCopyHelpers = async (docker: Docker, name: string): Promise<boolean> => {
+  const attempt = async (): Promise<{ isGone: boolean } | undefined> => {
+    try {
+      await ignoreNotFound(docker.removeVolume(name))
+      return { isGone: true }
+    } catch (error) {
+      if (!isDockerError(error, 'conflict')) throw error
+    }
+    const users = (await docker.listContainers({ all: true })).filter(({ Mounts }) =>
+      Mounts.some(({ Name }) => Name === name),
+    )
+    if (users.some(({ Labels }) => Labels[LABEL.helper] !== 'copy')) return { isGone: false }
+    await removeHelpers(docker, name)
+    return undefined
+  }
+  return (await pollUntil(attempt, HELPERS_END))?.isGone ?? false
 }
 
 /**

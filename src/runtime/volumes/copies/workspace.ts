@@ -3,7 +3,9 @@
 import { PassThrough } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
+import { MUST_EXIST } from '../../../drivers/docker/api/volumes.ts'
 import type { HostConfig, MountSpec } from '../../../drivers/docker/container-types.ts'
+import { isPodman } from '../../../drivers/docker/engine-features.ts'
 import { describeError } from '../../../lib/errors.ts'
 import { formatSize } from '../../../spec/units.ts'
 import { HelperError, readStdout, startAttachedHelper } from '../../attached-helper.ts'
@@ -26,8 +28,14 @@ export const FOLDER_PATH = '/folder'
 
 export const volumePath = (volume: string): string => `/volumes/${volume}`
 
-/** With the capabilities to keep owners, modes, devices and attributes. `trusted.*` needs SYS_ADMIN. */
-export const toVolumeAccess = ({ read = [], write = [], folder }: MountedVolumes): HostConfig => ({
+/**
+ * With the capabilities to keep owners, modes, devices and attributes. `trusted.*` needs SYS_ADMIN.
+ * With `mustExist`, a volume to read that has just been deleted does not come back empty.
+ */
+export const toVolumeAccess = (
+  { read = [], write = [], folder }: MountedVolumes,
+  { mustExist = false } = {},
+): HostConfig => ({
   CapAdd: ['CHOWN', 'DAC_OVERRIDE', 'FOWNER', 'FSETID', 'MKNOD', 'SETFCAP', 'SYS_ADMIN'],
   Tmpfs: { '/tmp': 'size=256m' },
   Mounts: [
@@ -37,7 +45,10 @@ export const toVolumeAccess = ({ read = [], write = [], folder }: MountedVolumes
         Source: name,
         Target: volumePath(name),
         ReadOnly: read.includes(name),
-        VolumeOptions: { NoCopy: true },
+        VolumeOptions: {
+          NoCopy: true,
+          ...(mustExist && read.includes(name) && { DriverConfig: MUST_EXIST }),
+        },
       }),
     ),
     ...(folder
@@ -58,11 +69,12 @@ export const openWorkspace = async (
   const closed = new AbortController()
   const signal = AbortSignal.any([stop, closed.signal])
   if (volumes.write) await endEarlierWriters(engine, volumes.write)
+  const mustExist = volumes.read !== undefined && !isPodman(await docker.version())
   const spec = {
     purpose: 'copy',
     image,
     command: [COPY_SCRIPT, 'hold'],
-    host: toVolumeAccess(volumes),
+    host: toVolumeAccess(volumes, { mustExist }),
   }
   const helper = await startAttachedHelper(docker, spec, signal)
   const keepAlive = setInterval(() => helper.input.write('\n'), KEEP_ALIVE_MS)
