@@ -96,11 +96,12 @@ test('huge lines are cut, and the file stays within its size', async (t) => {
 })
 
 test('an overloaded engine, which takes 3 s to open a log, loses no line', async (t) => {
-  const { engine, replace, read } = await openHost(t, async function* (): ReturnType<Docker['logs']> {
+  const slowLogs: Docker['logs'] = async function* () {
     await pause(3_000)
     if (engine.containers().length === 0) throw new Error('dead or marked for removal')
     yield chunk('hello')
-  })
+  }
+  const { engine, replace, read } = await openHost(t, slowLogs)
   await replace()
   assert.deepEqual(textsOf((await read())[0]), ['hello'])
 })

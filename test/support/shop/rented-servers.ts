@@ -69,7 +69,9 @@ export const openRentedServers = async ({ newestEngine = false, images = [] as s
         laptop.shell(commands.replace(/^serfnode host add --new .*/m, `$&\n${usePebble}`)),
       /** What a reader changes in `.env`. */
       editSettings: (): Promise<string> =>
-        laptop.shell(`sed -i 's,^NTFY_URL=,&${receiver.url}/ntfy,; s,^DB_PASSWORD=,&tea4two,' .env`),
+        laptop.shell(
+          `sed -i 's,^NTFY_URL=,&${receiver.url}/ntfy,; s,^DB_PASSWORD=,&tea4two,' .env`,
+        ),
       alerts: async (): Promise<string> =>
         (await receiver.requests('/ntfy')).map(({ body }) => body).join('\n'),
       boot: async (server: LabHost): Promise<void> => {

@@ -146,7 +146,7 @@ describe('the diagnosis of services', () => {
       reason_code: 'other',
     })
     sim.run(20_000)
-    const commands = diagnoseView(sim.host('h3').view!).map(({ steps }) => steps[0]?.command)
+    const commands = diagnoseView(sim.host('h3').view!).map(({ steps }) => steps?.[0]?.command)
     assert.deepEqual(commands.sort(), ['serfnode explain shop/web', 'serfnode logs shop/mail'])
   })
 

@@ -2,8 +2,8 @@
 // deleted, and one that still runs could write late.
 import type { Docker } from '../../../drivers/docker/client.ts'
 import type { ContainerSummary } from '../../../drivers/docker/container-types.ts'
-import { removeHelper } from '../../../drivers/docker/helpers/lifecycle.ts'
 import { isDockerError } from '../../../drivers/docker/errors.ts'
+import { removeHelper } from '../../../drivers/docker/helpers/lifecycle.ts'
 import { pollUntil } from '../../../lib/time.ts'
 import { LABEL } from '../../labels.ts'
 import { ignoreNotFound } from '../../remove-container.ts'
@@ -39,7 +39,10 @@ export const endEarlierWriters = async (
  * Resolves to whether the volume is gone. Helpers that copy or read it are ended for that, unless
  * another container keeps it anyway.
  */
-export const removeVolumeAndCopyHelpers = async (docker: Docker, name: string): Promise<boolean> => {
+export const removeVolumeAndCopyHelpers = async (
+  docker: Docker,
+  name: string,
+): Promise<boolean> => {
   const attempt = async (): Promise<{ isGone: boolean } | undefined> => {
     try {
       await ignoreNotFound(docker.removeVolume(name))
