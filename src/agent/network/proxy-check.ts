@@ -1,10 +1,10 @@
 import { canConnectTcp, joinHostPort } from '../../lib/net.ts'
-import { alignedDelayMs, pause } from '../../lib/time.ts'
+import { alignedDelayMs, pause, TICK_MS } from '../../lib/time.ts'
 import type { ProxyRoute } from '../../network/endpoints/endpoint.ts'
 import type { EndpointView } from '../../network/endpoints/endpoint-view.ts'
 import { closeDeadSessions } from './proxy-service.ts'
 
-const CHECK_INTERVAL_MS = 10_000
+const CHECK_INTERVAL_MS = 2 * TICK_MS
 const CONNECT_TIMEOUT_MS = 3_000
 
 type ProxyCheckOptions = {

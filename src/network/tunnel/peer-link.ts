@@ -3,7 +3,7 @@
 
 import type { Duplex } from 'node:stream'
 import { createWaker } from '../../lib/async.ts'
-import { alignedDelayMs, backoffMs, monotonicNow } from '../../lib/time.ts'
+import { alignedDelayMs, backoffMs, monotonicNow, TICK_MS } from '../../lib/time.ts'
 import { createLinkFallbacks } from './link-fallbacks.ts'
 import { MTUS } from './path-probe.ts'
 import type { FallbackOptions } from './tcp-fallback.ts'
@@ -51,6 +51,8 @@ export type LinkState = {
 
 const MIN_MTU = 576
 const CHECK_INTERVAL_MS = 5_000
+/** While nothing is in doubt, the checks share the wake-ups of the agent's others. */
+const CALM_INTERVAL_MS = 2 * TICK_MS
 /** A path whose MTU has grown is noticed after this many checks. */
 const CHECKS_PER_SEARCH = 60
 const RETRY = { firstMs: 250, maxMs: CHECK_INTERVAL_MS }
@@ -180,10 +182,9 @@ export const createPeerLink = (options: PeerLinkOptions) => {
         const blocked = findBlocked()
         if (blocked !== reported) onChange()
         reported = blocked
-        await wake.next(
-          isSettled ? alignedDelayMs(CHECK_INTERVAL_MS) : backoffMs(failures, RETRY),
-          signal,
-        )
+        const isCalm = lostProbes + health.misses + checksOnFallback === 0
+        const intervalMs = isCalm ? CALM_INTERVAL_MS : CHECK_INTERVAL_MS
+        await wake.next(isSettled ? alignedDelayMs(intervalMs) : backoffMs(failures, RETRY), signal)
       }
       fallbacks.stop()
     },

@@ -1,5 +1,5 @@
 import { statfs } from 'node:fs/promises'
-import { alignedDelayMs, pause } from '../../lib/time.ts'
+import { alignedDelayMs, pause, TICK_MS } from '../../lib/time.ts'
 import { assessDisk, type DiskName, type DiskSpace, listDiskWarnings } from './disk-space.ts'
 
 type WatchDisksOptions = {
@@ -10,7 +10,7 @@ type WatchDisksOptions = {
   signal: AbortSignal
 }
 
-const INTERVAL_MS = 15_000
+const INTERVAL_MS = 4 * TICK_MS
 
 /** Asks the kernel, so it costs the engine nothing and works while that hangs. */
 export const watchDisks = ({ paths, onChange, signal }: WatchDisksOptions) => {
