@@ -56,18 +56,16 @@ export const findServiceFailure = (
   ])
   const more = logOf(rootCause)
     ? `logs --previous ${serviceKeyOf(rootCause)}`
-    : `${hasLog(rootCause) ? 'logs' : 'explain'} ${rootCause.name}`
+    : `${chooseInquiry(rootCause)} ${rootCause.name}`
   const hint = [`to see more: ${command} ${more}`, ...advice].join('\n')
   return new CommandError('failed', lines.join('\n'), { hint })
 }
 
-/** After a rollback, the replicas have the log of another version. */
-const hasLog = ({ replicas, trouble, is_blocked }: ServiceView): boolean =>
-  !is_blocked &&
-  replicas.some((replica) => {
-    const { version = trouble?.version } = replica
-    return version === trouble?.version && mayHaveLog(replica)
-  })
+/** After a rollback, the replicas are those of another version. */
+const chooseInquiry = ({ state, replicas, is_blocked }: ServiceView): string => {
+  if (state !== 'failed') return 'history'
+  return !is_blocked && replicas.some(mayHaveLog) ? 'logs' : 'explain'
+}
 
 const listFailed = (
   services: readonly ServiceView[],

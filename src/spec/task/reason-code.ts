@@ -27,11 +27,16 @@ export const codeOf = ({ code, reason = '' }: ReportedReason = {}): ReasonCode =
 export const hasCode = (reported: ReportedReason | undefined, code: ReasonCode): boolean =>
   codeOf(reported) === code
 
+type LastFailure = { last_reason?: string | undefined; reason_code?: string | undefined }
+
 /** False if the last attempt to create or start its container failed, which leaves nothing to read. */
-export const mayHaveLog = (status: { state: string } & Parameters<typeof lastReason>[0]): boolean =>
-  !['backoff', 'failed'].includes(status.state) ||
+export const mayHaveLog = (status: LastFailure & { state: string; health?: unknown }): boolean =>
+  !['backoff', 'failed', 'starting'].includes(status.state) ||
+  status.health !== undefined ||
+  status.last_reason === undefined ||
   ['exit', 'hook'].includes(codeOf(lastReason(status)))
 
-export const lastReason = (
-  status: { last_reason?: string | undefined; reason_code?: string | undefined } | undefined,
-): ReportedReason => ({ code: status?.reason_code, reason: status?.last_reason })
+export const lastReason = (status: LastFailure | undefined): ReportedReason => ({
+  code: status?.reason_code,
+  reason: status?.last_reason,
+})

@@ -60,7 +60,11 @@ describe('a service that has failed', () => {
 
   test('is looked up in its log only if a container of the failed version has run', () => {
     const hint = (changes: object) => {
-      const replicas = cache.replicas.map((replica) => ({ ...replica, ...changes }))
+      const replicas = cache.replicas.map((replica) => ({
+        ...replica,
+        last_reason: 'oops',
+        ...changes,
+      }))
       return findServiceFailure([{ ...cache, replicas }], new Map([['cache', 'a']]))?.facts['hint']
     }
     const [logs, explain] = ['logs', 'explain'].map((verb) => `to see more: serfnode ${verb} cache`)
@@ -68,7 +72,9 @@ describe('a service that has failed', () => {
     assert.equal(hint({ state: 'failed', reason_code: 'hook' }), logs)
     assert.equal(hint({ state: 'backoff', reason_code: 'other' }), explain)
     assert.equal(hint({ state: 'backoff', reason_code: 'port-in-use' }), explain)
-    assert.equal(hint({ state: 'running', version: 'the previous one' }), explain)
+    assert.equal(hint({ state: 'starting', reason_code: 'other' }), explain)
+    const rolledBack = findServiceFailure([{ ...cache, state: 'ready' }], new Map([['cache', 'a']]))
+    assert.equal(rolledBack?.facts['hint'], 'to see more: serfnode history cache')
   })
 
   test('is not said to be down if it is only blocked, and its log is no help then', () => {
