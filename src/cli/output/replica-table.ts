@@ -3,7 +3,9 @@ import { printable } from '../../lib/terminal/printable.ts'
 import type { Screen } from '../../lib/terminal/screen.ts'
 import type { VersionedHost } from '../../operations/hosts/host-versions.ts'
 import { INGRESS_PROJECT } from '../../spec/ingress/system-project.ts'
+import { parseCopyName } from '../../spec/service/volume-copies.ts'
 import { formatAge } from '../../spec/units.ts'
+import type { HandoverView } from '../../views/custody-view.ts'
 import {
   describeHandover,
   describeMove,
@@ -107,6 +109,10 @@ export const renderHosts = (
     .map((line) => `${screen.paint('yellow', printable(line))}\n`)
     .join('')
 
+/** A host that is away has not given its volume the name of a copy yet. */
+const hasOldDataAtHand = ({ installed, kept }: HandoverView): boolean =>
+  installed && kept.some(({ name }) => parseCopyName(name))
+
 const listCustodyNotes = (placement: PlacementView, nowMs: number): string[] => {
   const { moves = [], standbys = [], handovers = [] } = placement.custody ?? {}
   const open = handovers.filter(({ kept, installed }) => kept.length > 0 || !installed)
@@ -116,8 +122,11 @@ const listCustodyNotes = (placement: PlacementView, nowMs: number): string[] => 
       .map((each) => `${listVolumes(each)}: ${describeMove(each, placement)}`),
     ...standbys.map((each) => `${listVolumes(each)}: ${describeStandby(each, placement, nowMs)}`),
     ...open.map((each) => `${listVolumes(each)}: ${describeHandover(each, placement)}`),
-    ...(open.some(({ installed }) => installed)
-      ? ['to delete old data: serfnode volume rm NAME']
+    ...(open.some(hasOldDataAtHand)
+      ? [
+          'to save old data: serfnode volume export NAME -o FILE',
+          'to delete old data: serfnode volume rm NAME',
+        ]
       : []),
   ]
 }

@@ -1,11 +1,26 @@
+import { isHostReachable } from '../../connect/engine/host-engines.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { removeAnchors } from '../../runtime/volumes/anchors/anchor-container.ts'
 import { parseCopyName } from '../../spec/service/volume-copies.ts'
 import { isUnderWay } from '../../views/diagnosis/custody-notes.ts'
+import type { PlacementView } from '../../views/placement-view.ts'
 import type { OperationContext } from '../context.ts'
 import type { Consent } from '../streams/confirm.ts'
 import { openHostAccess, openVolumeCluster } from './host-access.ts'
 import { requireVolume } from './volume-listing.ts'
+
+/** Until its host is back, old data has the name of the current data, which the user does not mean. */
+const refuseAbsentOldData = (name: string, { hosts, custody }: PlacementView): void => {
+  const kept = (custody?.handovers ?? []).flatMap((handover) => handover.kept)
+  const away = hosts.find(
+    (host) =>
+      !isHostReachable(host) && kept.some((each) => each.host === host.id && each.name === name),
+  )
+  if (!away || parseCopyName(name)) return
+  throw new CommandError('conflict', `the old data of ${name} is on ${away.name}, which is away`, {
+    hint: `when ${away.name} is back, it gives that data another name; see: serfnode volume ls`,
+  })
+}
 
 /** Deletes a superseded volume or an unneeded copy, and resolves to the name of its host. */
 export const removeCopy = async (
@@ -14,6 +29,7 @@ export const removeCopy = async (
   context: OperationContext,
 ): Promise<string> => {
   const cluster = await openVolumeCluster(context)
+  refuseAbsentOldData(name, cluster.placement)
   const volume = await requireVolume(cluster, name, on)
   const { moves = [], standbys = [], handovers = [] } = cluster.placement.custody ?? {}
   const copy = parseCopyName(volume.name)

@@ -1,10 +1,10 @@
 // The copies that a service could start on, and what people read about them.
 
 import { copyName } from '../../spec/service/volume-copies.ts'
-import type { CopyView } from '../custody-view.ts'
+import type { CopyView, StandbyView } from '../custody-view.ts'
 import type { PlacementView } from '../placement-view.ts'
 import { formatUtc } from '../text/format.ts'
-import { nameOfHost, shortVolumeName } from './custody-notes.ts'
+import { findTakeoverObstacle, nameOfHost, shortVolumeName } from './custody-notes.ts'
 import { isHostReporting } from './replica-diagnosis.ts'
 import type { NextStep } from './steps.ts'
 
@@ -46,17 +46,33 @@ export const describeCopy = (copy: CopyView, placement: PlacementView): string =
     .join(', ')
 }
 
+/** The copies that take over by themselves if this host stays away. */
+export const listComingFailovers = (
+  placement: PlacementView,
+  hostId: string | undefined,
+): StandbyView[] =>
+  (placement.custody?.standbys ?? []).filter(
+    (standby) =>
+      standby.from === hostId &&
+      standby.failover &&
+      standby.copy &&
+      !findTakeoverObstacle(standby, placement),
+  )
+
 /** For a service that is down because its host is, or was removed. */
 export const advisePromotion = (
   placement: PlacementView,
   serviceKey: string,
 ): NextStep | undefined => {
   const copies = listCopies(placement).filter(({ services }) => services.includes(serviceKey))
-  const { from, to, taken, final } = findNewestCopy(placement, copies) ?? {}
+  const { id: copyId, from, to, taken, final } = findNewestCopy(placement, copies) ?? {}
   if (!taken || placement.hosts.some(({ id, state }) => id === from && state !== 'gone'))
     return undefined
+  const host = nameOfHost(placement, to)
   return {
-    text: `to start ${serviceKey} on ${nameOfHost(placement, to)}${final ? ' as it was stopped' : ''}`,
+    text: listComingFailovers(placement, from).some(({ id }) => id === copyId)
+      ? `${serviceKey} starts on ${host} by itself unless ${nameOfHost(placement, from)} returns in time; to do that now`
+      : `to start ${serviceKey} on ${host}${final ? ' as it was stopped' : ''}`,
     command: `serfnode promote ${serviceKey}`,
     ...(!final && { warning: `loses what was written after ${formatUtc(taken)}` }),
   }

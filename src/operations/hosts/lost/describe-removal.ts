@@ -1,5 +1,5 @@
 // The plan of `host rm`, for people and as JSON. Pure.
-import { describeCopy } from '../../../views/diagnosis/copy-notes.ts'
+import { describeCopy, listComingFailovers } from '../../../views/diagnosis/copy-notes.ts'
 import { listVolumes, nameOfHost } from '../../../views/diagnosis/custody-notes.ts'
 import { describeCopyStart } from '../../volumes/choose-copy.ts'
 import { describeHostData } from '../describe-host-data.ts'
@@ -17,6 +17,7 @@ export const describeRemoval = (plan: RemovalPlan, wording: PlanWording): string
     .map((label) => label.join('='))
     .join(', ')
   const data = describeHostData(placement, lost.id).join(', ')
+  const hasFailover = listComingFailovers(placement, lost.id).length > 0
   const lines = [
     ...effects.map((effect) => describeEffect(effect, plan, wording)),
     wording.replacement &&
@@ -29,7 +30,7 @@ export const describeRemoval = (plan: RemovalPlan, wording: PlanWording): string
       `a service whose image or project files only ${lost.name} had starts after the next: ${wording.serfnode} up`,
     ...lost.warnings.map((warning) => `note that ${warning}`),
     !lost.left &&
-      `if ${lost.name} is only rebooting or cut off, wait for it instead: that loses nothing`,
+      `if ${lost.name} is only rebooting or cut off, wait for it instead: that loses nothing${hasFailover ? ' if it is back before the failover' : ''}`,
   ]
   return [`removing ${lost.name} means:`, ...lines.flatMap((line) => (line ? `  ${line}` : []))]
 }
