@@ -1,5 +1,6 @@
 import { join } from 'node:path'
 import { HOST_NODE } from '../../../../src/operations/hosts/host-node.ts'
+import { untilMatch } from '../../eventually.ts'
 import { IMAGE, SOCKET } from '../../images.ts'
 import type { LabHost } from '../../lab/host.ts'
 import { run, untilSettled } from '../../lab/shop.ts'
@@ -42,6 +43,8 @@ export const installApp = async (
   await run(first, 'build', join(import.meta.dirname, WATCHER), '-t', WATCHER)
   const options = ['--name', WATCHER, '--restart', 'always', '-e', `ROLE=${WATCHER}`, ...SOCKET]
   await first.docker('run', '-d', ...options, WATCHER)
+  // While that node starts, the engine may take longer to inspect it than a command waits.
+  await untilMatch(() => run(first, 'ps'), new RegExp(`^${WATCHER}\\S* +up `, 'm'))
   await untilSettled(first, others.length + 1, 'web')
   await run(first, 'rebalance')
 }
