@@ -22,11 +22,15 @@ export const findHostNode = async (
   docker: Pick<Docker, 'listContainers' | 'inspectContainer'>,
 ): Promise<ContainerInspect | undefined> => {
   const containers = await docker.listContainers({ all: true, labels: [LABEL.image] })
-  const nodes = await Promise.all(
-    containers.filter(isNode).map(({ Id }) => inspectIfExists(docker, Id)),
-  )
+  const errors: unknown[] = []
+  const inspect = (id: string) =>
+    inspectIfExists(docker, id).catch((error: unknown) => void errors.push(error))
+  const nodes = await Promise.all(containers.filter(isNode).map(({ Id }) => inspect(Id)))
   const hostNodes = nodes.filter((node) => node && runsServices(node))
-  return hostNodes.find((node) => node?.State.Running) ?? hostNodes[0]
+  const running = hostNodes.find((node) => node?.State.Running)
+  // The engine does not inspect a container while it changes it. That matters only if it may be the one.
+  if (!running && errors.length > 0) throw errors[0]
+  return running ?? hostNodes[0]
 }
 
 /** `host` names the engine's machine in the error. */

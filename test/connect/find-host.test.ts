@@ -1,0 +1,27 @@
+import assert from 'node:assert/strict'
+import { describe, test } from 'node:test'
+import { findHostNode } from '../../src/connect/nodes/find-host.ts'
+import { DockerError } from '../../src/drivers/docker/errors.ts'
+import { LABEL } from '../../src/runtime/labels.ts'
+
+/** Host nodes whose ids are their states. The inspection of `busy` times out. */
+const engineWith = (...ids: string[]) =>
+  ({
+    listContainers: async () =>
+      ids.map((Id) => ({ Id, Labels: { [LABEL.image]: '1' }, Command: '' })),
+    inspectContainer: async (Id: string) => {
+      if (Id === 'busy') throw new DockerError('timeout', 'inspect container busy: no answer')
+      return { Id, Config: { Env: ['SERFNODE_HOST=1'] }, State: { Running: Id === 'running' } }
+    },
+  }) as never
+
+describe('a node that the engine does not inspect in time', () => {
+  test('does not hide the running node of the host', async () => {
+    assert.equal((await findHostNode(engineWith('busy', 'running')))?.Id, 'running')
+  })
+
+  test("is an error if it may be the host's, so that no command starts a second one", async () => {
+    await assert.rejects(findHostNode(engineWith('busy')), /no answer/)
+    await assert.rejects(findHostNode(engineWith('stopped', 'busy')), /no answer/)
+  })
+})
