@@ -5,6 +5,7 @@ import { UNREACHABLE } from '../../cluster/catalog/display-state.ts'
 import { missingKind } from '../../cluster/catalog/missing-dependency.ts'
 import { isProblem, type StatusLevel } from '../../history/timeline.ts'
 import { joinHostPort } from '../../lib/net.ts'
+import { mayHaveLog } from '../../spec/task/reason-code.ts'
 import { CRASH_LOOP, taskState, UNKNOWN } from '../../spec/task/task-state.ts'
 import { listOverloads } from '../../views/text/machines.ts'
 import { formatWaits } from '../../views/text/task-reason.ts'
@@ -74,6 +75,12 @@ const CONTAINER_STATES = new Map<string, [StatusLevel, advice?: string]>([
   ['paused', ['warn', 'On its host, run docker unpause.']],
 ])
 
+/** For a container that could not be created or started, and so has no log. */
+const UNSTARTED_ADVICE = new Map([
+  ['backoff', 'Fix what keeps it from starting. It is retried automatically.'],
+  ['failed', 'Fix what keeps it from starting, then restart it. It is not retried.'],
+])
+
 /** For a child that waits for something in its `needs`, which may never come by itself. */
 const NEEDS_ADVICE: readonly [kind: string, advice: string][] = [
   ['role', 'Start a node with that role, or check the one that has it.'],
@@ -115,7 +122,7 @@ export const containerItemStatus = (
   return {
     level,
     state: text,
-    steps: toSteps(advice),
+    steps: toSteps((!mayHaveLog(child) && UNSTARTED_ADVICE.get(state)) || advice),
     since: (level !== 'busy' && problemSince) || since,
     reason: joinReasons([last_reason, lastLine && `“${lastLine}”`]),
   }
