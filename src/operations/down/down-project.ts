@@ -85,7 +85,12 @@ export const downProject = async (
   const recordChanges = await trackChanges({ name, host }, context)
   if (host) {
     const progress = createProgress(context.err)
-    await removeServices(name, names, { host, progress, context, timeoutS: flags.timeout })
+    await removeServices(
+      name,
+      names,
+      { host, progress, context, timeoutS: flags.timeout },
+      'the hosts go on removing the containers; to finish the rest, repeat the command',
+    )
     const removal = { project: name, services: names, deleted: volumes }
     if (placement)
       await takeLastCopies(

@@ -15,6 +15,7 @@ export const removeServices = async (
   project: string,
   names: readonly string[] | undefined,
   { host, progress, context, timeoutS }: RemovalDeps,
+  afterInterrupt?: string,
 ): Promise<void> => {
   if (names?.length === 0) return
   if (timeoutS !== undefined) await stopProjectServices(project, names ?? [], timeoutS, context)
@@ -27,7 +28,7 @@ export const removeServices = async (
       if (names && services.length === 0) return
     }
   }
-  const [remaining] = await followProject(selectedStates(), progress, context)
+  const [remaining] = await followProject(selectedStates(), progress, context, afterInterrupt)
   if (!remaining) return
   const reason = remaining.trouble?.reason ?? 'it was started again'
   throw new CommandError('failed', `${remaining.name} has not stopped: ${reason}`)

@@ -1,4 +1,5 @@
 import type { ProjectProgress } from '../../connect/api/routes.ts'
+import { printable } from '../../lib/terminal/printable.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import type { OperationContext } from '../context.ts'
@@ -13,11 +14,32 @@ type FollowContext = Pick<OperationContext, 'signal' | 'err'>
 /** Shows the states of a project, and returns the final state of its services. */
 export type Follow = (states: AsyncIterable<ProjectProgress>) => Promise<readonly ServiceView[]>
 
-export const followProject = (
+/** The first state shows that the host has stored the change. From then on, Ctrl-C prints `afterInterrupt`. */
+export const followProject = async (
   states: AsyncIterable<ProjectProgress>,
   progress: Progress,
   context: FollowContext,
-): Promise<readonly ServiceView[]> => withRollout([], progress, context, (follow) => follow(states))
+  afterInterrupt: string | undefined,
+): Promise<readonly ServiceView[]> => {
+  let isStored = false
+  const watched = async function* () {
+    for await (const state of states) {
+      isStored = true
+      yield state
+    }
+  }
+  try {
+    return await withRollout([], progress, context, (follow) => follow(watched()))
+  } catch (error) {
+    if (isStored) reportInterrupt(afterInterrupt, context)
+    throw error
+  }
+}
+
+/** After Ctrl-C, says what goes on without the command. */
+export const reportInterrupt = (text: string | undefined, { signal, err }: FollowContext): void => {
+  if (signal.aborted && text) err.line(printable(`stopped waiting; ${text}`))
+}
 
 /**
  * One display for all the requests that `work` follows. On a terminal, the services in `listed` have

@@ -25,6 +25,7 @@ export const scaleProject = async (
     startScaling(host, project, replicas),
     createProgress(err),
     context,
+    'the hosts go on scaling; to wait for them, repeat the command',
   )
   const scaled = views.filter(({ name }) => Object.hasOwn(replicas, name))
   const failure = await readServiceFailure(

@@ -1,5 +1,6 @@
 import type { HostClient } from '../../connect/api/host-client.ts'
 import type { ProjectProgress } from '../../connect/api/routes.ts'
+import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { serviceKeyOf } from '../../lib/replica-key.ts'
 import { printable } from '../../lib/terminal/printable.ts'
@@ -108,13 +109,23 @@ const confirmOldSecrets = async (
   })
 }
 
+/** After Ctrl-C it does not advise to repeat the command, which would undo a finished rollback. */
+export const followRollback = (
+  states: AsyncIterable<ProjectProgress>,
+  subject: string,
+  context: OperationContext,
+): Promise<readonly ServiceView[]> => {
+  const afterInterrupt = `the hosts go on rolling back ${subject}; before another rollback, see: ${commandPrefix(context)} history`
+  return followProject(states, createProgress(context.err), context, afterInterrupt)
+}
+
 const awaitVersion = async (
   states: AsyncIterable<ProjectProgress>,
   name: string,
   version: string,
   { host, context }: { host: HostClient; context: OperationContext },
 ): Promise<ServiceView[]> => {
-  const services = await followProject(states, createProgress(context.err), context)
+  const services = await followRollback(states, name, context)
   const results = services.filter((view) => view.name === name)
   const failure = await readServiceFailure({ host, context }, results, new Map([[name, version]]))
   if (failure) throw failure

@@ -2,13 +2,11 @@ import type { HostClient } from '../../connect/api/host-client.ts'
 import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { printable } from '../../lib/terminal/printable.ts'
-import { createProgress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { formatAge } from '../../spec/units.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import { formatCommit, formatRelease } from '../../views/text/release-id.ts'
 import type { OperationContext } from '../context.ts'
-import { followProject } from '../project/follow-project.ts'
 import { readServiceFailure } from '../project/outcome.ts'
 import { confirm } from '../streams/confirm.ts'
 import { planUndo, type UndoPlan } from './plan-undo.ts'
@@ -16,7 +14,7 @@ import { describeCaller, keepsDeploys, requireHistory } from './read-releases.ts
 import { assertFilesExist, listUnrestoredFiles } from './release-files.ts'
 import { assertImageExists } from './release-image.ts'
 import { formatImage } from './release-names.ts'
-import { listOldSecrets } from './roll-back-services.ts'
+import { followRollback, listOldSecrets } from './roll-back-services.ts'
 
 type UndoOptions = { deploy?: string | undefined; yes?: boolean | undefined }
 
@@ -95,7 +93,7 @@ const revert = async (
     })),
     ...describeCaller(context),
   })
-  const services = await followProject(states, createProgress(context.err), context)
+  const services = await followRollback(states, deploy.project, context)
   const versions = new Map([
     ...returns.map(({ release }) => [release.service, release.version] as const),
     ...back.map(({ name, version }) => [name, version] as const),

@@ -22,6 +22,7 @@ import { describeOutdatedHosts } from '../hosts/host-versions.ts'
 import { reportRisks } from '../hosts/report-risks.ts'
 import type { ClusterConnection } from '../images/cluster-images.ts'
 import { lendLogins } from '../images/lend-logins.ts'
+import { reportInterrupt } from '../project/follow-project.ts'
 import {
   readServiceFailure,
   warnOfCrashLoops,
@@ -112,8 +113,7 @@ const deployAndConfirm = async (
     }
     return { services, urls: await confirmUrls(prepared, options, context) }
   } catch (error) {
-    if (context.signal.aborted && afterInterrupt)
-      context.err.line(printable(`stopped waiting; ${afterInterrupt}`))
+    reportInterrupt(afterInterrupt, context)
     throw error
   }
 }
