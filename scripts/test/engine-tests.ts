@@ -4,6 +4,7 @@ import type { CompiledTests } from './compile.ts'
 import type { TestFile } from './declaration.ts'
 import { longestFirst, readDurations } from './durations.ts'
 import { provide, startProvisioning } from './provision.ts'
+import { formatResult } from './report.ts'
 import type { FileResult } from './results.ts'
 import { runTestFiles } from './run-files.ts'
 import { type JobControl, runJobs, type TestJob } from './run-jobs.ts'
@@ -19,16 +20,31 @@ type EngineRunOptions = JobControl & {
   jobs: number
 }
 
-/** Sets up the engine and what the files declare. The files start once `after` has resolved. */
+const toSetUpFailure = (error: unknown, ms: number): FileResult => ({
+  file: 'set-up of the engine',
+  passed: 0,
+  skipped: [],
+  failures: [{ title: 'the engine and the images are ready', detail: describeError(error) }],
+  output: '',
+  ms,
+  waitedMs: 0,
+})
+
+/**
+ * Sets up the engine and what the files declare. The files start once `after` has resolved. A failed set-up is
+ * one more result, so that the summary has it beside those of the files.
+ */
 export const runEngineTests = async (
   files: readonly TestFile[],
   { compiled, after, jobs, signal, onResult }: EngineRunOptions,
 ): Promise<FileResult[]> => {
   const steps = createSteps()
+  const started = performance.now()
+  const results: FileResult[] = []
   let engine: TestEngine | undefined
   try {
-    const context = await setUp(steps, signal, (started) => {
-      engine = started
+    const context = await setUp(steps, signal, (ensured) => {
+      engine = ensured
     })
     // A long file that started late would end the run on an otherwise idle machine.
     const ordered = longestFirst(files, readDurations())
@@ -46,16 +62,23 @@ export const runEngineTests = async (
       },
     })
     const parallel = ordered.filter(({ alone }) => !alone).map(toJob)
-    const results = await runJobs(parallel, { concurrency: jobs, signal, onResult })
+    results.push(...(await runJobs(parallel, { concurrency: jobs, signal, onResult })))
     // A build has containers too, which a file that runs alone must not see.
     await provisioning.ready(needs)
     const alone = ordered.filter((file) => file.alone).map(toJob)
     results.push(...(await runJobs(alone, { concurrency: 1, signal, onResult })))
     await provisioning.finished()
-    return results
+  } catch (error) {
+    signal.throwIfAborted()
+    const failure = toSetUpFailure(error, performance.now() - started)
+    console.log(formatResult(failure))
+    results.push(failure)
   } finally {
+    // The cleanup removes all temporary folders, also those of unit tests that still run.
+    await Promise.allSettled([after])
     // A failed cleanup must not hide the results.
     const report = (error: unknown) => console.error(`cleanup failed: ${describeError(error)}`)
     if (engine) await tearDown(engine, steps).catch(report)
   }
+  return results
 }

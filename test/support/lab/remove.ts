@@ -9,6 +9,8 @@ import { runLocally } from './programs.ts'
 import { type LabRecord, labFolders } from './state.ts'
 
 const CGROUPS = '/sys/fs/cgroup'
+/** The engines of a lab hold many files. On a busy machine with a cold cache, a minute is not enough. */
+const REMOVAL_TIMEOUT_MS = 600_000
 
 const removeTree = async (folder: string): Promise<void> => {
   if (!existsSync(folder)) return
@@ -34,7 +36,7 @@ export const removeLab = async (
   const { cgroup } = labNames(id)
   await killInitsBelow(folder)
   await removeCgroups(cgroup)
-  await runLocally('rm', ['-rf', '--', data])
+  await runLocally('rm', ['-rf', '--', data], { timeoutMs: REMOVAL_TIMEOUT_MS })
   // Last: as long as this folder exists, a sweep finds the rest.
   await runLocally('rm', ['-rf', '--', folder])
   if ((await labFolders()).length === 0) await removeCreatedFolders()
