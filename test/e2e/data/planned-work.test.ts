@@ -69,9 +69,10 @@ describe('planned work on three hosts, with PostgreSQL under a writer', { skip: 
   })
 
   test("the guide's steps for a reboot lose no row", async () => {
+    const advice = snippet('operate/reboot.md', 'Reboot without losing a write', 'text')
     assert.match(
       await runForMessages(h3, ...DRAIN),
-      /copied shop_pg to h2\n.*serfnode stop shop\/pg/,
+      new RegExp(`copied shop_pg to h2\\n${advice.trim().replace(/db$/, 'pg')}`),
     )
     assert.match(await runForMessages(h3, ...STOP), /copied shop_pg to h2/)
     await app.lab.stop('h1')

@@ -74,7 +74,7 @@ Print this comment, and make it the first line of your Compose file:
 echo "# yaml-language-server: \\$schema=$(npm root -g)/serfnode/x-serfnode.schema.json"
 \`\`\`
 
-The comment takes one path, without spaces, and expands no variables. In a team, copy the schema into the project instead,
+If you installed with \`--prefix\`, give that to \`npm root\` too. The comment takes one path, without spaces, and expands no variables. In a team, copy the schema into the project instead,
 and write \`$schema=./x-serfnode.schema.json\`. Copy it again after an upgrade.
 
 ### With Compose's own schema
