@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { INGRESS_PROJECT } from '../../../src/spec/ingress/system-project.ts'
 import { HASHES } from '../../spec/ingress/secrets.ts'
+import { untilEqual } from '../../support/eventually.ts'
 import { IMAGE } from '../../support/images.ts'
 import { APP_PORT, echoing, fetchEcho, untilServed, visit } from '../../support/ingress.ts'
 import type { LabHost } from '../../support/lab/host.ts'
@@ -58,6 +59,8 @@ describe('the ports of ingress', { skip: noLab() }, () => {
   })
 
   test('ask for a password of any accepted hash, without a new container', async () => {
+    // The container that the last update replaced drains also after `up` has returned.
+    await untilEqual(async () => (await replicasOn([h1])).length, 1)
     const containers = await replicasOn([h1])
     await h1.write(
       '/srv/users',
