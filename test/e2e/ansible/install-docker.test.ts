@@ -1,6 +1,7 @@
 // @test tier=proof needs=docker,ansible
 
 import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
 import { after, before, describe, test } from 'node:test'
 import { ROOT } from '../../../scripts/setup/paths.ts'
 import { tryRun } from '../../../scripts/setup/run.ts'
@@ -15,9 +16,12 @@ import { programOnTerminal } from '../../support/terminal.ts'
 
 const INSTALL = 'cd deploy && ansible-playbook docker.yml'
 
+const readCgroups = (): string => readFileSync('/proc/self/cgroup', 'utf8')
+
 describe('installing Docker on a bare host', { skip: noLab() }, () => {
   let host: BareHost
   let controlMachine: ControlMachine
+  const cgroups = readCgroups()
 
   before(async () => {
     host = await openBareHost()
@@ -48,6 +52,10 @@ describe('installing Docker on a bare host', { skip: noLab() }, () => {
     assert.equal(code, 0, stdout.slice(-3000))
     assert.match(await host.exec('docker version --format "{{.Server.Version}}"'), /^\d+\.\d+/)
     assert.match(await host.exec('id games'), /\(docker\)/)
+  })
+
+  test('adds no cgroup hierarchy to the kernel that it shares with other tests', () => {
+    assert.equal(readCgroups(), cgroups)
   })
 
   test('changes nothing on a second run', async () => {

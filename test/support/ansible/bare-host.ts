@@ -19,6 +19,9 @@ mount --rbind /sys "$1/sys"
 mount --rbind /dev "$1/dev"
 mount -t tmpfs tmpfs "$1/run"
 mkdir -p "$1/run/sshd" "$1/run/lock"
+# Without this line, Docker's init script mounts every unused controller of cgroup v1. Those hierarchies outlive
+# the host, and from then on all other engines on this machine report no CPU time or memory of their containers.
+echo 'cgroup /sys/fs/cgroup cgroup noauto 0 0' >>"$1/etc/fstab"
 hostname bare
 cp /etc/resolv.conf "$1/etc/resolv.conf"
 cd "$1"
