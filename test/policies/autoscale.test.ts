@@ -30,15 +30,25 @@ const web = (policy: Partial<Autoscale> = {}, changes: Partial<ServiceSpec> = {}
 
 const UNHEALTHY = { health: { status: 'unhealthy', since: '2027-01-15T08:00:00Z' } } as const
 
-/** The replicas share the load, except those in `idle`. The hosts in `silent` give no figures. */
+const START_CPU_MS = 20
+
+/**
+ * The replicas share the load, except those in `idle`. The hosts in `silent` give no figures, and the
+ * engines of those in `blind` report 0 for each container.
+ */
 const simulateLoad = (service = web(), seed = 1) => {
   const used = new WeakMap<object, { cpuMs: number; connections: number }>()
-  const [silent, idle] = [new Set<string>(), new Set<string>()]
+  const [silent, blind, idle] = [new Set<string>(), new Set<string>(), new Set<string>()]
   const read = ({ id, isOn, containers }: SimulatedHost, at: number): LoadReadings =>
     Object.fromEntries(
       (isOn && !silent.has(id) ? [...containers] : []).map(([key, each]) => [
         key,
-        { container: `${each.createdAt}`, at, ...used.get(each) },
+        {
+          container: `${each.createdAt}`,
+          at,
+          ...used.get(each),
+          ...(blind.has(id) && { cpuMs: 0 }),
+        },
       ]),
     )
   const sim = simulateWith(
@@ -66,12 +76,23 @@ const simulateLoad = (service = web(), seed = 1) => {
       const share = total / ready.length
       // In a tick of 100 ms, one percent is one millisecond.
       for (const each of ready)
-        used.set(each, { cpuMs: (used.get(each)?.cpuMs ?? 0) + share, connections: share })
+        used.set(each, {
+          cpuMs: (used.get(each)?.cpuMs ?? START_CPU_MS) + share,
+          connections: share,
+        })
     })
   const explain = (id = 'h3') => toAutoscalerViews(sim.host(id).view!)[0]!
   sim.up('h1', { web: service })
   load(100, 15)
-  return { ...sim, load, silent, idle, explain, steps: () => explain().steps.map(({ to }) => to) }
+  return {
+    ...sim,
+    load,
+    silent,
+    blind,
+    idle,
+    explain,
+    steps: () => explain().steps.map(({ to }) => to),
+  }
 }
 
 describe('an autoscaled service', () => {
@@ -153,6 +174,16 @@ describe('an autoscaled service', () => {
       assert.deepEqual(sim.steps(), [])
       assert.match(sim.explain().hold!, reason)
     })
+
+  test('does not take a busy replica for idle when its engine cannot measure CPU time', () => {
+    const sim = simulateLoad()
+    scale(sim, { web: 3 })
+    sim.load(150, 10)
+    for (const { id } of sim.hosts) sim.blind.add(id)
+    sim.load(900, 120)
+    assert.deepEqual(sim.steps(), [])
+    assert.match(sim.explain().hold!, /there are no figures of replica 1/)
+  })
 
   const report = (
     sim: ReturnType<typeof simulateLoad>,

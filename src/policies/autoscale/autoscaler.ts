@@ -126,7 +126,8 @@ const findLoad = (
 ): number | undefined => {
   const [after, before] = rounds.map((round) => round.get(owner?.host ?? '')?.[key])
   if (metric === 'connections') return after?.connections
-  if (after?.cpuMs === undefined || before?.cpuMs === undefined) return undefined
+  // A container that has started has used some CPU time. An engine that cannot measure it reports 0.
+  if (!after?.cpuMs || !before?.cpuMs) return undefined
   const isContinuous =
     after.container === before.container && after.cpuMs >= before.cpuMs && after.at > before.at
   return isContinuous ? (100 * (after.cpuMs - before.cpuMs)) / (after.at - before.at) : undefined
