@@ -32,10 +32,7 @@ const UNHEALTHY = { health: { status: 'unhealthy', since: '2027-01-15T08:00:00Z'
 
 const START_CPU_MS = 20
 
-/**
- * The replicas share the load, except those in `idle`. The hosts in `silent` give no figures, and the
- * engines of those in `blind` report 0 for each container.
- */
+/** Replicas share the load, except those in `idle`. `silent` hosts give no figures, and `blind` ones zeros. */
 const simulateLoad = (service = web(), seed = 1) => {
   const used = new WeakMap<object, { cpuMs: number; connections: number }>()
   const [silent, blind, idle] = [new Set<string>(), new Set<string>(), new Set<string>()]
@@ -84,15 +81,8 @@ const simulateLoad = (service = web(), seed = 1) => {
   const explain = (id = 'h3') => toAutoscalerViews(sim.host(id).view!)[0]!
   sim.up('h1', { web: service })
   load(100, 15)
-  return {
-    ...sim,
-    load,
-    silent,
-    blind,
-    idle,
-    explain,
-    steps: () => explain().steps.map(({ to }) => to),
-  }
+  const steps = () => explain().steps.map(({ to }) => to)
+  return { ...sim, load, silent, blind, idle, explain, steps }
 }
 
 describe('an autoscaled service', () => {
@@ -161,6 +151,7 @@ describe('an autoscaled service', () => {
     [/replica 2 is in a crash loop/, (sim) => reportStatus(sim, 'web/2', CRASH_LOOP)],
     [/replica 2 is not ready/, (sim) => reportStatus(sim, 'web/2', { state: 'starting' })],
     [/there are no figures of replica . on h2/, (sim) => sim.silent.add('h2')],
+    [/there are no figures of replica . on h3/, (sim) => sim.blind.add('h3')],
     [/it is scaled to 0/, (sim) => scale(sim, { web: 0 })],
   ]
   for (const [reason, cause] of holds)
@@ -174,16 +165,6 @@ describe('an autoscaled service', () => {
       assert.deepEqual(sim.steps(), [])
       assert.match(sim.explain().hold!, reason)
     })
-
-  test('does not take a busy replica for idle when its engine cannot measure CPU time', () => {
-    const sim = simulateLoad()
-    scale(sim, { web: 3 })
-    sim.load(150, 10)
-    for (const { id } of sim.hosts) sim.blind.add(id)
-    sim.load(900, 120)
-    assert.deepEqual(sim.steps(), [])
-    assert.match(sim.explain().hold!, /there are no figures of replica 1/)
-  })
 
   const report = (
     sim: ReturnType<typeof simulateLoad>,
