@@ -9,7 +9,7 @@ import { runLocally } from './programs.ts'
 import { type LabRecord, labFolders } from './state.ts'
 
 const CGROUPS = '/sys/fs/cgroup'
-/** The engines of a lab hold many files. On a busy machine with a cold cache, a minute is not enough. */
+/** Only meant to end a removal that hangs. The engines of a lab hold many files, and the machine may be busy. */
 const REMOVAL_TIMEOUT_MS = 600_000
 
 const removeTree = async (folder: string): Promise<void> => {
