@@ -115,6 +115,9 @@ export const checkReachability = async (options: ReachabilityCheckOptions): Prom
       if (answer === 'yes') replies.reached.push(name)
       if (waiting.size === 0) break
     }
+    // A member that stops during the query cannot answer. One that has failed may be cut off from this node.
+    for (const { id, status } of catalog.snapshot().members)
+      if (status === 'leaving' || status === 'left') waiting.delete(id)
     replies.silent.push(...waiting.values())
     failedLastTime = new Set(batch.flatMap(({ id }) => (checked.has(id) ? [] : [id])))
     return replies

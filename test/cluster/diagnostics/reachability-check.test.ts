@@ -205,6 +205,28 @@ describe('the reachability check', () => {
     await running
   })
 
+  for (const [status, isReported] of [
+    ['left', false],
+    ['failed', true],
+  ] as const) {
+    test(`a silent member that has ${status} meanwhile is ${isReported ? '' : 'not '}reported`, async (t) => {
+      const NEXT = member('next-1.cccccc', '10.0.0.7')
+      const { run, catalog, asked, problems, stop } = createChecker(t, {
+        [NEXT.name]: 'yes',
+        get [PEER]() {
+          const members = MEMBERS.map((each) => (each.name === PEER ? { ...each, status } : each))
+          if (asked.length === 2) catalog.apply([...members, NEXT])
+          return undefined
+        },
+      })
+      const running = run()
+      await untilAsked(asked, 3)
+      stop.abort()
+      await running
+      assert.equal(/db-1, which did not answer/.test(problems.join()), isReported)
+    })
+  }
+
   test('waits for another Serfnode, and skips plain Serf agents', async (t) => {
     const { run, catalog, asked, stop } = createChecker(t, {})
     catalog.apply([MEMBERS[0] as ListedMember, { ...member('plain', '10.0.0.7'), tags: {} }])
