@@ -4,6 +4,7 @@ import { describeError } from '../../src/lib/errors.ts'
 import { pause, untilAborted } from '../../src/lib/time.ts'
 import { testCluster } from '../../test/support/cluster.ts'
 import { sweep, TEST_PREFIX } from '../../test/support/docker.ts'
+import { discardFailureLogs } from '../../test/support/failure-logs.ts'
 import type { Figure } from '../report/figure.ts'
 import { followEngine } from './engine-events.ts'
 import { PartialFailure } from './partial-failure.ts'
@@ -81,6 +82,7 @@ const runScenario = async (
     const figures = await step(`${scenario.name}: ${scenario.title}`, (note) =>
       Promise.race([run(note), interrupted(signal)]),
     )
+    discardFailureLogs()
     return { ...identity, tookS: tookS(), figures }
   } catch (error) {
     const failed = stop.aborted ? INTERRUPTED : describeError(error)

@@ -31,6 +31,9 @@ export const printOnFailure = (source: LogSource): (() => Promise<void>) => {
   }
 }
 
+/** For a program without tests, such as the bench, whose successful work would count as a failed setup. */
+export const discardFailureLogs = (): void => sources.clear()
+
 // node:test has these fields since 20.12, but its types do not.
 type FinishedTest = { fullName: string; passed?: boolean }
 
