@@ -27,7 +27,7 @@ const USAGE = `usage: npm run bench [-- SCENARIO... [options]]
   --strict      exit with 1 when a target is missed
   scenarios: ${SCENARIOS.map(({ name }) => name).join(', ')}
   Scenarios with several hosts (host-killed, cuts, forgotten, takeover and others) need root. Together
-  they take about an hour and a half, with at most 12 hosts at a time.`
+  they take about three hours, with at most 12 hosts at a time.`
 
 const OPTIONS = {
   quick: { type: 'boolean', default: false },
