@@ -38,7 +38,7 @@ const toFigures = (summary: KindSummary): Figure[] => {
     {
       name: faultFigureName(kind, 'failed requests'),
       measured:
-        'from the fault until the last request that failed for a client on another host, or 0 if none failed; each request writes a row through a published port',
+        'from the fault until the last request that failed for a client on another host, or 0 if none failed; each request writes a row through a published port or an HTTPS route',
       unit: 's',
       samples: toSeconds([...serviceBackMs, ...databaseBackMs]),
     },
