@@ -32,7 +32,9 @@ const readHosts = (): number => {
   }
 }
 
-const lookup = (name: string): string | undefined => {
+/** `listed` is a role, `all.ROLE`, or the node's own name, which is its role with a suffix. */
+const lookup = (listed: string): string | undefined => {
+  const name = listed.replace(/^all\.|-[0-9a-f]{6}$/g, '')
   if (name === ownRole) return ownAddress
   const index = Number(/^role(\d+)$/.exec(name)?.[1])
   return Number.isNaN(index) ? undefined : fakeMember(index, 0).addr.join('.')
