@@ -206,10 +206,11 @@ describe('the reachability check', () => {
   })
 
   for (const [status, isReported] of [
+    ['leaving', false],
     ['left', false],
     ['failed', true],
   ] as const) {
-    test(`a silent member that has ${status} meanwhile is ${isReported ? '' : 'not '}reported`, async (t) => {
+    test(`a silent member that is now "${status}" is ${isReported ? '' : 'not '}reported`, async (t) => {
       const NEXT = member('next-1.cccccc', '10.0.0.7')
       const { run, catalog, asked, problems, stop } = createChecker(t, {
         [NEXT.name]: 'yes',
