@@ -1,6 +1,6 @@
-import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { programPath } from '../../scripts/setup/conda.ts'
+import { ensureProgram, programPath } from '../../scripts/setup/conda.ts'
+import { createSteps } from '../../scripts/setup/steps.ts'
 import { docker, TEST_LABEL, tryDocker } from '../../test/support/docker.ts'
 import { BASE, IMAGE } from '../../test/support/images.ts'
 import { bundleProgram } from '../kit/fake-serf.ts'
@@ -21,9 +21,8 @@ const labelsOf = ({ cluster }: ScenarioContext): string[] =>
     label,
   ])
 
-/** Undefined if the tests have not installed Consul. */
-const startConsul = async (context: ScenarioContext): Promise<string | undefined> => {
-  if (!existsSync(programPath('consul'))) return undefined
+const startConsul = async (context: ScenarioContext): Promise<string> => {
+  await ensureProgram('consul', createSteps(), context.signal)
   const name = context.cluster.container('consul')
   const command = [
     '/consul',
@@ -85,10 +84,10 @@ export const consul: Scenario = {
       for (let run = 0; run < context.runs(5); run++) {
         context.note(`${ours}, run ${run + 1}`)
         samples.push(...(await measure(node!.container, ours)))
-        if (peer) plain.push(...(await measure(peer, theirs)))
+        plain.push(...(await measure(peer, theirs)))
       }
-      const baseline = peer && { plain: { what: 'Consul 1.7.3 with -dev', samples: plain } }
-      return { ...text, unit: 'ms', samples, ...baseline, target: { of: 'p95', atMost: 50 } }
+      const baseline = { what: 'Consul 1.7.3 with -dev', samples: plain }
+      return { ...text, unit: 'ms', samples, plain: baseline, target: { of: 'p95', atMost: 50 } }
     }
     const method = `until a query has its new answer; one sample for each of ${WATCHERS} queries and ${changes} changes a run, all from one client on the same machine`
     return [
