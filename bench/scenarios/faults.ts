@@ -52,7 +52,7 @@ const toFigures = (summary: KindSummary): Figure[] => {
     {
       name: faultFigureName(kind, 'recovered'),
       measured:
-        'from the end of the fault until every replica runs once, the clients on all hosts are served, and `ps` on every host agrees with the engines',
+        'from the end of the fault until every replica runs once, the clients on all hosts are served, also over HTTPS, and `ps` on every host agrees with the engines',
       unit: 's',
       samples: toSeconds(recoveredMs),
     },

@@ -19,7 +19,7 @@ const REST_MS = 1_500
 const WITHIN_MS = 60_000
 const QUERY_TIMEOUT_MS = 1_000
 const QUERY_INTERVAL_MS = 100
-/** A run with bare Serf takes about half a minute, so only every eighth run has one. */
+/** A run with bare Serf can take half a minute, so only every eighth run has one. */
 const PLAIN_EVERY = 8
 const STEPS = ['it lists all three again', 'the first one reaches it', 'the last one reaches it']
 
