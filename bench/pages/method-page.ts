@@ -25,7 +25,7 @@ This page describes the numbers in [figures.md](figures.md). Both pages are gene
 ## Not measured
 
 - **Other tools**: Serfnode is compared with plain Docker, bare Serf agents, Docker Compose and Docker
-  Swarm, and its ingress with Caddy and Traefik. A row that names none of them has no comparison.
+  Swarm, its ingress with Caddy and Traefik, and its blocking queries with Consul. A row that names none of them has no comparison.
 - **Swarm's encrypted overlay and virtual addresses**: the machine's kernel has neither ESP nor IPVS.
 - **arm64**: the image has run only under emulation, which says nothing about its speed.
 - **Two machines on a real network**: the relay's throughput is limited by the CPUs that the lab's hosts share.
