@@ -1,4 +1,4 @@
-import { readFile } from 'node:fs/promises'
+import { readFile, rm } from 'node:fs/promises'
 import { dirname, join, relative } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { build, type Plugin } from 'esbuild'
@@ -35,6 +35,7 @@ export const bundleMutants = async (
       })
     },
   }
+  await rm(join(root, 'mutants.cache'), { force: true })
   const loaders = tests.map((test) => `'${test}': () => import('./${test}')`)
   const { metafile } = await build({
     stdin: { contents: `Object.assign($tests, {${loaders.join()}})`, resolveDir: root },
@@ -62,14 +63,19 @@ export const bundleMutants = async (
   return tests.filter(importsMutant)
 }
 
-/** Wraps each condition in `$mutant(INDEX, FORCED, CONDITION)`, which the harness defines. */
+/** The text before a mutant's code, which a `)` follows. The harness defines the two functions. */
+const openSwitch = ({ type, forced }: Mutant, index: number): string => {
+  if (type === 'call') return `$mutant(${index},false,true)&&(`
+  return `${type === 'predicate' ? '$predicate' : '$mutant'}(${index},${forced},`
+}
+
 const addSwitches = (source: string, path: string, mutants: Mutant[]): string =>
   [...mutants.entries()]
     .filter(([, mutant]) => mutant.path === path)
     .sort(([, a], [, b]) => a.end - b.end)
-    .flatMap(([index, { start, end, forced }]) => [
-      { at: start, text: `$mutant(${index},${forced},` },
-      { at: end, text: ')' },
+    .flatMap(([index, mutant]) => [
+      { at: mutant.start, text: openSwitch(mutant, index) },
+      { at: mutant.end, text: ')' },
     ])
     .sort((a, b) => b.at - a.at)
     .reduce((result, { at, text }) => result.slice(0, at) + text + result.slice(at), source)

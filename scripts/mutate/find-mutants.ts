@@ -1,73 +1,113 @@
-// A mutant forces one condition to true or to false. In a chain of `&&` or `||`, each operand is
-// dropped in turn, and the whole chain is forced to the other value.
+// Finds the guards of a file by their syntax alone: each condition, each `true` and `false`, and each
+// call of a check. docs/internals/mutation-testing.md has the rule.
+import { createHash } from 'node:crypto'
 import * as ts from 'typescript/unstable/ast'
 import { createVirtualFileSystem } from 'typescript/unstable/fs'
 import { API } from 'typescript/unstable/sync'
-import { SetupError } from '../setup/errors.ts'
-import type { GuardFile } from './guard-lists.ts'
 
-export type Mutant = {
-  /** Stays the same when the condition moves to another line. */
+/** `value` is replaced by `forced`, a `predicate` always returns it, and a `call` is dropped. */
+type Change = { type: 'value' | 'predicate' | 'call'; forced: boolean }
+
+export type Mutant = Change & {
+  /** Changes with the text of the file, so that an edit leaves no outdated verdict. */
   id: string
   path: string
   line: number
   start: number
   end: number
-  condition: string
-  forced: boolean
+  code: string
+  /** Outside any function, so it is evaluated once in a process. */
+  isAtLoad: boolean
 }
 
 const COMPARISONS = ['===', '!==', '<', '<=', '>', '>=', 'in', 'instanceof']
-const TAKES_PREDICATE = /\.(filter|some|every|find|findLast|findIndex)$/
+const TAKES_PREDICATE = /\.(filter|some|every|find|findLast|findIndex|findLastIndex)$/
 const IS_PREDICATE = /(^|\.)(some|every|includes|has|test|(starts|ends)With|(is|has)[A-Z]\w*)$/
+const IS_CHECK =
+  /(^|\.)((assert|check|confirm|guard|refuse|require|validate|verify)([A-Z]\w*)?|(reject|throwIf)[A-Z]\w*)$/
 
-/** Throws SetupError `bad_usage` if a listed file or function has no condition, or is missing. */
-export const findMutants = (guards: GuardFile[], read: (path: string) => string): Mutant[] => {
+export const findMutants = (paths: string[], read: (path: string) => string): Mutant[] => {
   const fs = createVirtualFileSystem({
     '/tsconfig.json': JSON.stringify({ compilerOptions: { noLib: true, noResolve: true } }),
-    ...Object.fromEntries(guards.map(({ path }) => [`/${path}`, read(path)])),
+    ...Object.fromEntries(paths.map((path) => [`/${path}`, read(path)])),
   })
   const api = new API({ cwd: '/', fs })
   try {
     const { program } = api.updateSnapshot({ openProjects: ['/tsconfig.json'] }).getProjects()[0]!
-    const mutants = guards.flatMap((guard) =>
-      findInFile(program.getSourceFile(`/${guard.path}`)!, guard),
-    )
-    return [...new Map(mutants.map((mutant) => [mutant.id, mutant])).values()]
+    return paths.flatMap((path) => findInFile(program.getSourceFile(`/${path}`)!, path))
   } finally {
     api.close()
   }
 }
 
-const findInFile = (file: ts.SourceFile, { path, functions }: GuardFile): Mutant[] => {
-  const found: (Mutant & { scope: string[] })[] = []
-  const visit = (node: ts.Node, outer: string[]): void => {
-    const scope = isDeclaration(node) && node.name ? [...outer, node.name.getText()] : outer
-    for (const forced of forcedValues(node)) {
+export const describeMutant = ({ type, code, forced }: Mutant): string =>
+  `${code} -> ${type === 'call' ? 'dropped' : forced}`
+
+const findInFile = (file: ts.SourceFile, path: string): Mutant[] => {
+  const version = createHash('sha256').update(file.text).digest('hex').slice(0, 16)
+  const found: Mutant[] = []
+  const visit = (node: ts.Node): void => {
+    for (const change of listChanges(node)) {
       const [start, end] = [node.getStart(), node.end]
-      const condition = node.getText().replace(/\s+/g, ' ')
-      const line = file.text.slice(0, start).split('\n').length
-      const name = `${path} ${scope[0]} ${condition} ${forced} #`
-      const id = name + found.filter((other) => other.id.startsWith(name)).length
-      found.push({ id, path, line, start, end, condition, forced, scope })
+      const shown = isLiteral(node) && !ts.isBinaryExpression(node.parent) ? node.parent : node
+      found.push({
+        ...change,
+        id: [path, version, start, end, change.type, change.forced].join(' '),
+        path,
+        line: file.text.slice(0, start).split('\n').length,
+        start,
+        end,
+        code: shown.getText().replace(/\s+/g, ' '),
+        isAtLoad: !enclosingFunction(node),
+      })
     }
-    node.forEachChild((child) => visit(child, scope))
+    node.forEachChild(visit)
   }
-  visit(file, [])
-  const missing = functions.filter((name) => !found.some(({ scope }) => scope.includes(name)))
-  if (missing.length > 0 || found.length === 0) {
-    const guard = [path, ...missing].join(' ')
-    throw new SetupError('bad_usage', `no condition in ${guard}: correct scripts/mutate/guards`)
-  }
-  if (functions.length === 0) return found
-  return found.filter(({ scope }) => functions.some((name) => scope.includes(name)))
+  file.forEachChild(visit)
+  return found
 }
 
-const isDeclaration = (node: ts.Node) =>
-  ts.isVariableDeclaration(node) ||
-  ts.isFunctionDeclaration(node) ||
-  ts.isMethodDeclaration(node) ||
-  ts.isPropertyAssignment(node)
+const listChanges = (node: ts.Node): Change[] => {
+  if (isLiteral(node)) {
+    const forced = node.kind === ts.SyntaxKind.FalseKeyword
+    return ts.isLiteralTypeNode(node.parent) ? [] : [{ type: 'value', forced }]
+  }
+  if (isCheckCall(node)) return [{ type: 'call', forced: false }]
+  if (isPredicateArgument(node) && !ts.isArrowFunction(node)) {
+    return [true, false].map((forced) => ({ type: 'predicate', forced }))
+  }
+  return forcedValues(node).map((forced) => ({ type: 'value', forced }))
+}
+
+const isLiteral = ({ kind }: ts.Node): boolean =>
+  kind === ts.SyntaxKind.TrueKeyword || kind === ts.SyntaxKind.FalseKeyword
+
+/** A statement such as `await assertUnused(volume)`, whose result nothing needs. */
+const isCheckCall = (node: ts.Node): boolean => {
+  const call = ts.isAwaitExpression(node) ? node.expression : node
+  return (
+    ts.isExpressionStatement(node.parent) &&
+    ts.isCallExpression(call) &&
+    IS_CHECK.test(call.expression.getText())
+  )
+}
+
+const isPredicateArgument = (node: ts.Node): boolean =>
+  ts.isCallExpression(node.parent) &&
+  node.parent.arguments[0] === node &&
+  TAKES_PREDICATE.test(node.parent.expression.getText())
+
+const enclosingFunction = ({ parent }: ts.Node): ts.Node | undefined => {
+  if (ts.isSourceFile(parent)) return undefined
+  const isFunction =
+    ts.isArrowFunction(parent) ||
+    ts.isFunctionExpression(parent) ||
+    ts.isFunctionDeclaration(parent) ||
+    ts.isMethodDeclaration(parent) ||
+    ts.isConstructorDeclaration(parent) ||
+    ts.isGetAccessorDeclaration(parent)
+  return isFunction ? parent : enclosingFunction(parent)
+}
 
 const operatorOf = (node: ts.Node): string =>
   ts.isBinaryExpression(node) ? node.operatorToken.getText() : ''
@@ -80,8 +120,9 @@ const isNegation = (node: ts.Node): boolean =>
 const withParentheses = (node: ts.Node): ts.Node =>
   ts.isParenthesizedExpression(node.parent) ? withParentheses(node.parent) : node
 
+/** In a chain of `&&` or `||`, each operand is dropped in turn, and the whole gets the other value. */
 const forcedValues = (node: ts.Node): boolean[] => {
-  if (ts.isSourceFile(node) || ts.isParenthesizedExpression(node)) return []
+  if (ts.isParenthesizedExpression(node)) return []
   if (!isTested(node) && !isBoolean(node)) return []
   const { parent } = withParentheses(node)
   if (isNegation(parent)) return []
@@ -107,8 +148,8 @@ const isTested = (inner: ts.Node): boolean => {
     return parent.operatorToken !== node && (isTested(parent) || isBoolean(parent))
   }
   if (ts.isArrowFunction(parent) && parent.body === node && !ts.isBlock(node)) {
-    const call = parent.parent
-    return ts.isCallExpression(call) && TAKES_PREDICATE.test(call.expression.getText())
+    return isPredicateArgument(parent)
   }
+  if (ts.isReturnStatement(parent)) return isPredicateArgument(enclosingFunction(parent)!)
   return isNegation(parent)
 }

@@ -36,6 +36,11 @@ globalThis.$mutant = (index, forced, value) => {
   return index === mutant ? forced : value
 }
 
+globalThis.$predicate =
+  (index, forced, predicate) =>
+  (...args) =>
+    globalThis.$mutant(index, forced, predicate(...args))
+
 const report = (type, more) => {
   const event = { type, program: selection?.program, name: current, reached: [...reached], ...more }
   writeSync(3, `${JSON.stringify(event)}\n`)
@@ -86,12 +91,15 @@ const test = register((name, ...rest) => {
   })
 })
 
-// A mutant may get past the check at which a test expects to end, and must not reach a real engine.
+// A mutant may get past the check at which a test expects to end, and must not reach a real engine
+// or another machine.
 const { connect } = Socket.prototype
 Socket.prototype.connect = function (...args) {
-  const [target] = args.flat()
+  const [target, second] = args.flat()
+  const host = target.host ?? (typeof second === 'string' ? second : 'localhost')
   const path = typeof target === 'string' ? target : (target.path ?? '')
-  return connect.apply(this, /^(\/var)?\/run\//.test(path) ? [resolve('no-engine.sock')] : args)
+  const isOutside = path ? /^(\/var)?\/run\//.test(path) : !/^(localhost$|127\.|::1$)/.test(host)
+  return connect.apply(this, isOutside ? [resolve('no-engine.sock')] : args)
 }
 
 const runAll = async () => {
@@ -115,7 +123,7 @@ const runAll = async () => {
     })
     await real.test('end of file', () => report('step', { ms: 0 }))
   }
-  if (!cachedData) writeFileSync(CODE_CACHE, script.createCachedData())
+  if (!cachedData && mutant === undefined) writeFileSync(CODE_CACHE, script.createCachedData())
   process.exit(0)
 }
 

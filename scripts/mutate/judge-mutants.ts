@@ -1,3 +1,5 @@
+import { bundleMutants } from './bundle-mutants.ts'
+import type { Mutant } from './find-mutants.ts'
 import {
   type HarnessEvent,
   type HarnessPlace,
@@ -6,7 +8,7 @@ import {
   type TestStep,
 } from './run-tests.ts'
 
-/** `unreached`: the condition never had the other value in a test. */
+/** `unreached`: it would have changed nothing in any test. */
 export type Verdict = 'killed' | 'survived' | 'unreached'
 
 const BASELINE_TIMEOUT_MS = 120_000
@@ -15,11 +17,13 @@ const TIMEOUT_SLACK_MS = 2_000
 
 /** Runs the tests without a mutant, and returns a function that tries one by its index. */
 export const prepareJudge = async (
-  programs: string[],
+  mutants: Mutant[],
+  tests: string[],
   place: HarnessPlace,
   warn: (text: string) => void,
 ): Promise<(mutant: number) => Promise<Verdict>> => {
-  const steps = await runBaseline(programs, place, warn)
+  const steps = await runBaseline(await bundleMutants(mutants, { ...place, tests }), place, warn)
+  await shrinkBundle(mutants, steps, place)
   const durationMs = ({ program, names }: TestSelection): number =>
     steps
       .filter((step) => step.program === program && (!names || names.includes(step.name ?? '')))
@@ -48,11 +52,29 @@ export const prepareJudge = async (
   }
 
   return async (mutant) => {
-    const selections = selectTests(steps.filter(({ reached }) => reached.includes(mutant)))
+    const selections = selectTests(findReachingSteps(steps, mutants, mutant))
     if (selections.length === 0) return 'unreached'
     selections.sort((a, b) => durationMs(a) - durationMs(b))
     return (await isKilled(selections, mutant)) ? 'killed' : 'survived'
   }
+}
+
+/** Each mutant starts a process, so the script keeps only the files that reach one. */
+const shrinkBundle = async (mutants: Mutant[], steps: HarnessEvent[], place: HarnessPlace) => {
+  const reaching = steps.filter(({ reached }) => reached.length > 0)
+  const tests = [...new Set(reaching.map(({ program }) => program))]
+  if (tests.length === 0) return
+  await bundleMutants(mutants, { ...place, tests })
+  // Loading the files without running a test writes the code cache.
+  const selections = tests.map((program) => ({ program, names: [] }))
+  await runTests({ selections, bail: false, timeoutMs: () => BASELINE_TIMEOUT_MS }, place)
+}
+
+/** Only the first test to load a module evaluates its constants, but all that use it depend on them. */
+const findReachingSteps = (steps: HarnessEvent[], mutants: Mutant[], index: number) => {
+  const { path, isAtLoad } = mutants[index]!
+  const counts = (other: number) => (isAtLoad ? mutants[other]!.path === path : other === index)
+  return steps.filter(({ reached }) => reached.some(counts))
 }
 
 /** A mutant that is reached outside a test, as in a fixture, selects the whole file. */
