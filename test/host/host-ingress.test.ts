@@ -3,6 +3,7 @@ import { describe, test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
 import { createHostIngress } from '../../src/host/policies/host-ingress.ts'
 import { stableHash } from '../../src/lib/hash.ts'
+import { HEADER_RULES } from '../../src/network/ingress/render-headers.ts'
 import type { ObservedReplica } from '../../src/runtime/replicas/observed-replicas.ts'
 import { listProxies } from '../../src/scheduler/ingress/proxies.ts'
 import { setRoutes } from '../../src/scheduler/ingress/routes.ts'
@@ -41,24 +42,27 @@ const setUp = async () => {
     replicas: new Map([['p', { isReady: true, container } as ObservedReplica]]),
   }
   const bundles: string[] = []
-  const policy = createHostIngress({
-    self: 'h1',
-    table: { ...createMemoryTable(), ...table },
-    state: {
-      observed,
-      get view() {
-        return host.view!
+  const createPolicy = () =>
+    createHostIngress({
+      self: 'h1',
+      table: { ...createMemoryTable(), ...table },
+      state: {
+        observed,
+        get view() {
+          return host.view!
+        },
       },
-    },
-    ingressExports: { addresses: () => world.addresses, isApplied: () => world.isApplied },
-    deliverFile: (_, { text }) => {
-      bundles.push(text)
-      return world.reload()
-    },
-    now: () => sim.time.now,
-    wake: () => Object.assign(host, { wakeAt: 0 }),
-  })
+      ingressExports: { addresses: () => world.addresses, isApplied: () => world.isApplied },
+      deliverFile: (_, { text }) => {
+        bundles.push(text)
+        return world.reload()
+      },
+      now: () => sim.time.now,
+      wake: () => Object.assign(host, { wakeAt: 0 }),
+    })
+  const policy = createPolicy()
   host.applyPolicies = policy.update
+  const replaceNode = () => Object.assign(host, { applyPolicies: createPolicy().update })
 
   /** Returns the proxy's state after that time. */
   const run = async (seconds = 4): Promise<string> => {
@@ -83,7 +87,7 @@ const setUp = async () => {
   }
   assert.equal(await route('a.test'), 'current')
   bundles.length = 0
-  return { sim, table, policy, world, bundles, run, route }
+  return { sim, table, policy, world, bundles, run, route, replaceNode }
 }
 
 describe("a host's proxy", () => {
@@ -169,6 +173,16 @@ describe("a host's proxy", () => {
     assert.deepEqual(
       files.map(({ content, mode }) => [content, mode]),
       [[bundles[0], 0o600]],
+    )
+  })
+
+  test("gets its own node's rules after an upgrade, although no route has changed", async () => {
+    const { bundles, run, replaceNode } = await setUp()
+    replaceNode()
+    assert.equal(await run(), 'current')
+    assert.deepEqual(
+      bundles.map((text) => text.includes(HEADER_RULES.join('\n  '))),
+      [true],
     )
   })
 

@@ -4,6 +4,7 @@ import { HEALTH_PATH } from '../../spec/ingress/system-project.ts'
 import { isGuarded, isValidRange, isValidThumbprint } from './check-input.ts'
 import { PROXY_PORTS } from './proxy-command.ts'
 import type { ProxyInput } from './proxy-input.ts'
+import { HEADER_RULES } from './render-headers.ts'
 
 type ProxySettings = ProxyInput['settings']
 
@@ -83,9 +84,9 @@ const forwardedForRules = (): string[] => [
   ]),
 ]
 
-/** The name becomes part of a map's key, and of redirects. */
+/** The name becomes part of a map's key, and of redirects. A URL with a login may hide another name or path in it. */
 const nameRules = (): string[] => [
-  `${notFound()} unless { req.fhdr(host) -m reg '^[\\w.-]+(:\\d+)?$' } { url_beg / http:// https:// }`,
+  `${notFound()} unless { req.fhdr(host) -m reg '^[\\w.-]+(:\\d+)?$' } { url_reg '^(https?://[\\w.:-]+)?/' }`,
   set('name', 'req.fhdr(host),host_only,rtrim(.)'),
   set('domain', 'var(req.name),field(2,.,0)'),
   set('path', 'path'),
@@ -115,19 +116,32 @@ const refusePath = (): string => answer(400, 'This path is ambiguous.')
 const dotSegmentRule = (): string =>
   `${refusePath()} if { path_reg -i '(${SLASH})(\\.|%(25)*2e){1,2}($|;|%3b|${SLASH})' }`
 
+/** `//x/admin` may start with a host. */
+export const leadingSlashRule = (): string =>
+  `${refusePath()} if { var(req.is_guarded) -m found } { path_reg -i '^/(${SLASH})' }`
+
+/** What `trim` removes in some language: control bytes, and the spaces of Unicode and Latin-1. */
+const BLANK = String.raw`[\x01-\x20\x7f\x85\xa0]|\xc2[\x85\xa0]|\xe1\x9a\x80|\xe2\x80[\x80-\x8a\xa8\xa9\xaf]|\xe2\x81\x9f|\xe3\x80\x80|\xef\xbb\xbf`
+
 /**
- * A service gets the path as it was sent, and may take `/%61dmin`, `//admin`, `/admin;x` or `/ADMIN` for `/admin`.
+ * A service gets the path as it was sent, and may take `/%61dmin`, `/admin%20`, `/admin;x` or `/ADMIN` for `/admin`.
  * So on a name with a password or `allow`, the loosest reading of a path must lead to the same route as the literal one.
  */
 const guardedPathRules = (): string[] => {
-  const decode = 'regsub("%(25)+(?=[2-7][0-9a-f])",%,gi),url_dec,lower'
-  const tidy = String.raw`regsub("\x5c",/,g),regsub(";[^/]*",,g),regsub("/+",/,g)`
+  const decode = 'regsub("%(25)+(?=[0-9a-f]{2})",%,gi),url_dec,lower'
+  // Unicode has other cases of these three letters.
+  const fold = String.raw`regsub("\xc4[\xb0\xb1]",i,g),regsub("\xe2\x84\xaa",k,g),regsub("\xc5\xbf",s,g)`
+  const tidy = String.raw`regsub("${BLANK}",,g),regsub("\x5c",/,g),regsub(";[^/]*",,g),regsub("[/?#]+",/,g)`
   return [
     `${set('is_guarded', 'bool(1)')} if { var(req.name) -m str -f guarded.list } || { str(*.),concat(,req.domain) -m str -f guarded.list }`,
     'acl is_guarded var(req.is_guarded) -m found',
-    // Parsers differ on these: `//x/admin` may start with a host, a parameter may hide a slash, and NUL may end the path.
-    `${refusePath()} if is_guarded { path_reg -i '^/(${SLASH})|;[^/]*(?!/)(${SLASH})|%00' }`,
-    `${set('loose_path', `'path,${decode},${tidy}'`)} if is_guarded`,
+    leadingSlashRule(),
+    // Parsers differ on these: a parameter may hide a slash, and a control byte or raw non-ASCII byte may end the path.
+    `${refusePath()} if is_guarded { path_reg -i ';[^/]*(?!/)(${SLASH})|[^!-~]|%([01][0-9a-f]|7f|(25)+00)' }`,
+    `${set('decoded_path', `'path,${decode}'`)} if is_guarded`,
+    `${set('loose_path', `'var(req.decoded_path),${fold},${tidy}'`)} if is_guarded`,
+    // `%25%36%31` leaves an escape, and `..%20` a dot segment.
+    `${refusePath()} if { var(req.decoded_path) -m reg %[0-9a-f]{2} } || { var(req.loose_path) -m reg /[.][.]?(/|$) }`,
     ...lookUp(
       'loose_route',
       'loose_path',
@@ -143,20 +157,3 @@ const redirectPortRules = ({ ports }: ProxySettings): string[] =>
   (['http', 'https'] as const)
     .filter((scheme) => ports[scheme] !== { http: 80, https: 443 }[scheme])
     .map((scheme) => `${set(`${scheme}_port`, `str(:${Number(ports[scheme])})`)} unless is_proxied`)
-
-const HEADER_RULES = [
-  // CGI and its heirs read an underscore as a hyphen.
-  ...['x-forwarded', 'x_forwarded', 'x_real', 'x-real_ip'].map(
-    (start) => `http-request del-header ${start} -m beg`,
-  ),
-  'http-request del-header forwarded',
-  // Requests in such a tunnel would pass no rule.
-  'http-request del-header upgrade if { req.hdr(upgrade) -i -m beg h2 }',
-  'http-request set-header x-real-ip %[var(req.visitor)]',
-  'http-request add-header x-forwarded-for %[var(req.visitor)]',
-  'http-request add-header x-forwarded-proto %[var(req.scheme)]',
-  'http-request add-header x-forwarded-host %[req.fhdr(host)]',
-  'http-request set-var(req.port) str(https),strcmp(req.scheme),iif(80,443)',
-  'http-request set-var(req.port) req.fhdr(host),port_only if { req.fhdr(host) -m sub : }',
-  'http-request add-header x-forwarded-port %[var(req.port)]',
-]

@@ -1,7 +1,7 @@
 // A request finds its route in a map, and the route's rules are in its backends, so the number of
 // routes does not slow a request down. The variables are those of render-frontend.ts.
 import { isGuarded, isValidRoute, type ProxiedRoute, routeNames } from './check-input.ts'
-import { answer } from './render-frontend.ts'
+import { answer, leadingSlashRule } from './render-frontend.ts'
 
 /** What becomes of the requests of a URL. */
 type RouteTarget = { rules: string[]; server?: string; users?: ProxiedRoute['users'] }
@@ -20,11 +20,26 @@ export const renderRoutes = (routes: readonly ProxiedRoute[]) => {
     sections: [...backends.values()].flatMap(({ id, target }) => renderBackends(id, target)),
     files: {
       'routes.map': routeMap.map(({ prefix, loose, id }) => `${prefix} ${id}:${loose}`),
-      'loose.map': routeMap.map(({ loose }) => `${loose} ${loose}`),
+      'loose.map': renderLooseMap(routeMap, routes.filter(isGuarded).flatMap(listAliases)),
       'guarded.list': namesOf(routes.filter(isGuarded)),
       'https.list': namesOf(routes.filter(({ scheme }) => scheme === 'https')),
     },
   }
+}
+
+/** Rails takes `/admin.json` for `/admin`, and PHP's frameworks take `/index.php/admin` for it. */
+const listAliases = (route: ProxiedRoute): string[] => {
+  if (!route.path || routeNames(route).length === 0) return []
+  const url = `${route.name}${route.path.toLowerCase()}`
+  const slashes = [...url.matchAll(/\//g)].map(({ index }) => index)
+  return [`${url}.`, ...slashes.map((at) => `${url.slice(0, at)}/index.php${url.slice(at)}/`)]
+}
+
+/** An alias leads to no route, unless it is a route itself. A longer path comes first. */
+const renderLooseMap = (routes: readonly { loose: string }[], aliases: string[]): string[] => {
+  const targets = new Map(aliases.map((alias) => [alias, 'ambiguous']))
+  for (const { loose } of routes) targets.set(loose, loose)
+  return [...targets].map((entry) => entry.join(' ')).sort((a, b) => (a < b ? 1 : -1))
 }
 
 /** By `NAME/PATH/`, a longer path first. The first route of a URL keeps it, also against a redirect. */
@@ -71,6 +86,7 @@ const allowRules = (ranges: readonly string[]): string[] => [
 
 const stripRules = (path: string): string[] => [
   `http-request replace-path ^.{${path.length}}/*(.*) '/\\1'`,
+  leadingSlashRule(),
   `http-request set-header x-forwarded-prefix ${path}`,
 ]
 

@@ -3,8 +3,10 @@ import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http'
+import { connect as connectHttp2 } from 'node:http2'
 import { type AddressInfo, connect } from 'node:net'
 import { text } from 'node:stream/consumers'
+import type { TestContext } from 'node:test'
 import { connect as connectTls } from 'node:tls'
 import {
   PROXY_BUNDLE,
@@ -24,6 +26,8 @@ import { ROOT, toInput, toRoute } from './inputs.ts'
 /** `preamble` precedes all other bytes of the connection. */
 type Sent = {
   method?: string
+  /** Instead of the URL's. */
+  path?: string
   headers?: Record<string, string>
   auth?: string
   body?: Buffer
@@ -73,8 +77,8 @@ const createVisitor = (address: string) => {
       scheme === 'http' ? socket : connectTls({ socket, servername: name, ca: ROOT })
     const signal = AbortSignal.timeout(PATIENCE_MS)
     return request({
-      ...options,
       path,
+      ...options,
       headers: { host: name, ...headers },
       maxHeaderSize: 65_536,
       createConnection,
@@ -107,7 +111,13 @@ const createVisitor = (address: string) => {
     }
     assert.deepEqual(seen, expected)
   }
-  return { open, start, ask, echo, expect }
+  const openHttp2 = (t: TestContext) => {
+    const options = { ca: ROOT, servername: 'shop.test' }
+    const session = connectHttp2(`https://${address}:${PROXY_PORTS.https}`, options)
+    t.after(() => session.destroy())
+    return session
+  }
+  return { open, openHttp2, start, ask, echo, expect }
 }
 
 export const startProxy = async (name: string) => {

@@ -1,17 +1,17 @@
 // @test tier=fast needs=docker
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { connect } from 'node:http2'
 import { text } from 'node:stream/consumers'
 import { after, before, describe, it } from 'node:test'
 import type { TLSSocket } from 'node:tls'
-import { PROXY_PORTS } from '../../../src/network/ingress/proxy-command.ts'
 import { HEALTH_PATH } from '../../../src/spec/ingress/system-project.ts'
 import { sweep } from '../../support/docker.ts'
 import { eventually } from '../../support/eventually.ts'
+import * as disguises from './disguises.ts'
 import { startProxy, type TestProxy } from './fixture.ts'
-import { issue, ROOT, rsaKey, SETTINGS, USERS } from './inputs.ts'
+import { issue, rsaKey, SETTINGS, USERS } from './inputs.ts'
 
+const { ADDRESS_HEADERS, ALL_HEADERS, ORDINARY_HEADERS, toHeaders } = disguises
 const NAME = 'sntest-haproxyroutes'
 const CHALLENGE = '/.well-known/acme-challenge'
 const certificates = new Map([
@@ -41,11 +41,16 @@ describe('the routes of the real proxy', () => {
       route('shop.test/invalid', { allow: ['999.0.0.0/8'] }),
       route('*.shop.test', { port }),
       route('*.shop.test/x/long', { port }),
+      route('*.shop.test/s', { port, strip_path: true }),
       route('eu.shop.test/x'),
       route('http://plain.test/only', { redirect_from: ['old.test'] }),
       route('safe.test'),
       route('safe.test/admin', { users: USERS }),
       route('safe.test/admin/public'),
+      route('safe.test/admin.css'),
+      route('safe.test/Kiosk', { users: USERS }),
+      route('safe.test/app', { strip_path: true }),
+      route('safe.test/app/admin', { users: USERS }),
       route('safe.test/lan', { allow: ['198.51.100.0/24', '2001:db8::/32'] }),
       route('safe.test/near', { allow: [`${gateway}/32`] }),
       route('safe.test/nobody', { users: [] }),
@@ -119,26 +124,34 @@ describe('the routes of the real proxy', () => {
   })
 
   it('refuses each other spelling of a guarded path', async () => {
-    const paths = String.raw`//admin /./admin /x/../admin /x/%2e%2E/lan /x/..;/lan /x%2f..%2fadmin /%61dmin /%2561dmin /ADMIN
-      /admin%2fx /admin\x /admin%5Cx /admin;x /;x/admin /;x%2fy/admin //x/admin /admin%00 /%61dmin/%zz /admin/public/.. /%61dmin/PUBLIC`
-    await proxy.expect(
-      Object.fromEntries(paths.split(/\s+/).map((path) => [`safe.test${path}`, 400])),
-    )
+    for (const path of disguises.AMBIGUOUS_PATHS) await proxy.expect({ [`safe.test${path}`]: 400 })
     await proxy.expect({ 'http://x.any.test/admin': 400, 'http://x.any.test/Admin': 401 })
     await proxy.expect({ 'safe.test/admin': 400 }, { headers: { host: 'safe.test/x' } })
-    await proxy.expect({ 'http://*.any.test/': 404 })
+    await proxy.expect({ 'http://*.any.test/': 404, 'http://x.any.test/Admin.json': 400 })
+  })
+
+  it('refuses a raw non-ASCII byte in the path of a guarded name, which only HTTP/2 can carry', async (t) => {
+    const session = proxy.openHttp2(t)
+    const ask = (name: string) => text(session.request({ ':authority': name, ':path': '/caf\xe9' }))
+    assert.match(await ask('safe.test'), /ambiguous/)
+    assert.doesNotMatch(await ask('us.shop.test'), /ambiguous/)
+  })
+
+  it('takes a whole URL as the target, but none that hides another name or path in a login', async () => {
+    const expectTarget = (path: string, result: string | number) =>
+      proxy.expect({ 'http://x.any.test/': result }, { path })
+    await expectTarget('http://x.any.test/x', 'a http://x.any.test/x')
+    await expectTarget(String.raw`http://x\Admin?@x.any.test/`, 404)
+    await expectTarget(String.raw`http://locked.test\@x.any.test/`, 404)
   })
 
   it('passes other unusual paths on as they are', async () => {
-    for (const path of [
-      '/A%2Fb//c;d/e',
-      '/100%25',
-      '/caf%C3%A9',
-      '/.git/a..b',
-      '/admin/public/X?a=/../',
-    ])
+    for (const path of disguises.ORDINARY_PATHS)
       await proxy.expect({ [`safe.test${path}`]: `a ${path}` })
-    await proxy.expect({ 'us.shop.test//API/%zz': 'b //API/%zz' })
+    await proxy.expect({
+      'us.shop.test//API/%zz%0a': 'b //API/%zz%0a',
+      'us.shop.test/s/%2F': 'b /%2F',
+    })
   })
 
   it('answers challenges and the health path before all other rules', async () => {
@@ -156,21 +169,11 @@ describe('the routes of the real proxy', () => {
   })
 
   it("replaces a visitor's forwarding headers, and opens no HTTP/2 tunnel", async () => {
-    const names = [
-      'X-Forwarded-For',
-      'X-Forwarded-Proto',
-      'X-Forwarded-Ssl',
-      'X_Forwarded_For',
-      'X-Real-IP',
-      'Forwarded',
-    ]
-    const headers = {
-      ...Object.fromEntries(names.map((name) => [name, '198.51.100.1'])),
-      upgrade: 'h2c',
-      connection: 'upgrade',
-    }
-    const { connection: _, ...seen } = (await proxy.echo('shop.test/', { headers })).headers
+    const headers = { ...ALL_HEADERS, upgrade: 'h2c', connection: 'upgrade, X-Real-IP' }
+    const { connection, ...seen } = (await proxy.echo('shop.test/', { headers })).headers
+    assert.doesNotMatch(connection ?? '', /real-ip/i)
     assert.deepEqual(seen, {
+      ...toHeaders(ORDINARY_HEADERS),
       host: 'shop.test',
       'x-real-ip': proxy.gateway,
       'x-forwarded-for': proxy.gateway,
@@ -182,11 +185,7 @@ describe('the routes of the real proxy', () => {
   })
 
   it('speaks HTTP/2, but offers no WebSockets over it', async (t) => {
-    const session = connect(`https://${proxy.address}:${PROXY_PORTS.https}`, {
-      ca: ROOT,
-      servername: 'shop.test',
-    })
-    t.after(() => session.destroy())
+    const session = proxy.openHttp2(t)
     const [settings] = await once(session, 'remoteSettings')
     assert.equal(settings.enableConnectProtocol, false)
     const body = await text(session.request({ ':authority': 'shop.test', ':path': '/api/x?q' }))
@@ -238,6 +237,18 @@ describe('the real proxy behind a load balancer', () => {
     headers: { 'x-forwarded-for': list, 'x-forwarded-proto': 'https' },
   })
 
+  /** Those of `ALL_HEADERS` that reach the app, without the ones that the proxy sets. */
+  const listPassed = async (sent = {}) => {
+    const headers = { ...ALL_HEADERS, 'x-forwarded-for': '198.51.100.2' }
+    const seen = (await proxy.echo('shop.test/', { headers, ...sent })).headers
+    return Object.fromEntries(Object.entries(seen).filter(([, value]) => value === '198.51.100.1'))
+  }
+
+  it("passes on a trusted proxy's address headers, but no path and no other spelling", async () => {
+    await load('x-forwarded-for', `${proxy.gateway}/32`)
+    assert.deepEqual(await listPassed(), toHeaders([...ADDRESS_HEADERS, ...ORDINARY_HEADERS]))
+  })
+
   it('takes the last untrusted address of X-Forwarded-For, and does not redirect in a loop', async () => {
     await load('x-forwarded-for', `${proxy.gateway}/32`)
     const { headers } = await proxy.echo(
@@ -271,6 +282,8 @@ describe('the real proxy behind a load balancer', () => {
       { 'shop.test/lan': 403, 'http://shop.test/': '308 https://shop.test/' },
       { ...from('198.51.100.1', 80), ...forwarded('10.0.0.1') },
     )
+    assert.deepEqual(await listPassed(from('10.0.0.1', 443)), toHeaders(ORDINARY_HEADERS))
+    assert.ok('true-client-ip' in (await listPassed(from('203.0.113.7', 443))))
   })
 
   for (const via of ['x-forwarded-for', 'proxy-protocol'] as const) {
@@ -280,6 +293,7 @@ describe('the real proxy behind a load balancer', () => {
       await proxy.expect({ ...redirected, 'shop.test/lan': 'a /lan' }, forwarded('198.51.100.1'))
       await load(via, '0.0.0.0/0', `${proxy.gateway}/32`)
       await proxy.expect({ ...redirected, 'shop.test/lan': 403 }, forwarded('10.0.0.1'))
+      assert.deepEqual(await listPassed(), toHeaders(ORDINARY_HEADERS))
     })
   }
 })
