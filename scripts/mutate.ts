@@ -62,11 +62,15 @@ const main = async (root: string, signal: AbortSignal): Promise<void> => {
   }
 
   const judge = values.list || pending.length === 0 ? undefined : await startJudge()
-  for (const [index, mutant] of pending.entries()) {
-    if (judge) verdicts.set(mutant.id, await judge(index))
-    const verdict = verdicts.get(mutant.id) ?? 'not run'
-    if (verdict === 'killed') continue
-    console.log(`${mutant.path}:${mutant.line} ${verdict}: ${describeMutant(mutant)}`)
+  try {
+    for (const [index, mutant] of pending.entries()) {
+      if (judge) verdicts.set(mutant.id, await judge.judge(index))
+      const verdict = verdicts.get(mutant.id) ?? 'not run'
+      if (verdict === 'killed') continue
+      console.log(`${mutant.path}:${mutant.line} ${verdict}: ${describeMutant(mutant)}`)
+    }
+  } finally {
+    await judge?.close()
   }
 
   const printScore = (title: string, sources: string[]): void => {

@@ -1,4 +1,4 @@
-import { readFile, rm } from 'node:fs/promises'
+import { readFile } from 'node:fs/promises'
 import { dirname, join, relative } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { build, type Plugin } from 'esbuild'
@@ -35,7 +35,6 @@ export const bundleMutants = async (
       })
     },
   }
-  await rm(join(root, 'mutants.cache'), { force: true })
   const loaders = tests.map((test) => `'${test}': () => import('./${test}')`)
   const { metafile } = await build({
     stdin: { contents: `Object.assign($tests, {${loaders.join()}})`, resolveDir: root },

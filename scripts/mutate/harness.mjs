@@ -1,22 +1,20 @@
-// The test process of a mutation run. It stands in for `node:test`, runs the selected tests with one
-// mutant switched on, and writes a line of JSON to descriptor 3 for each step (see run-tests.ts).
-// Plain JavaScript, because the process has no compiler.
+// The test process of a mutation run. It stands in for `node:test`, reads jobs from stdin, runs the
+// tests of each with one mutant switched on, and writes a line of JSON to descriptor 3 for each step
+// (see run-tests.ts). Plain JavaScript, because the process has no compiler.
 import { existsSync, readFileSync, writeFileSync, writeSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { Socket } from 'node:net'
 import { resolve } from 'node:path'
+import { createInterface } from 'node:readline'
 import * as real from 'node:test'
 import { Script } from 'node:vm'
 
 const BUNDLE = resolve('mutants.js')
 const CODE_CACHE = resolve('mutants.cache')
 
-const {
-  mutant,
-  selections,
-  bail,
-  budgetS = Number.POSITIVE_INFINITY,
-} = JSON.parse(readFileSync(0, 'utf8'))
+let job = {}
+let hasFailed = false
+let jobCpuUs = 0
 const reached = new Set()
 let selection
 let current
@@ -25,15 +23,16 @@ let deferred
 
 /** The simulations reach most of the scheduler, so one survivor there would take minutes. */
 const endIfOverBudget = () => {
-  if (mutant !== undefined && process.cpuUsage().user > budgetS * 1e6) process.exit(0)
+  const usedS = (process.cpuUsage().user - jobCpuUs) / 1e6
+  if (job.mutant !== undefined && usedS > job.budgetS) process.exit(0)
 }
 
 let evaluations = 0
 globalThis.$mutant = (index, forced, value) => {
   if (++evaluations % 10_000 === 0) endIfOverBudget()
   if (Boolean(value) === forced) return value
-  if (!bail) reached.add(index)
-  return index === mutant ? forced : value
+  if (job.bail === false) reached.add(index)
+  return index === job.mutant ? forced : value
 }
 
 globalThis.$predicate =
@@ -49,7 +48,7 @@ const report = (type, more) => {
 
 const fail = (error) => {
   report('fail', { error: String(error).split('\n')[0] })
-  if (bail) process.exit(1)
+  if (job.bail) hasFailed = true
 }
 
 const register =
@@ -80,6 +79,7 @@ const describe = register((name, ...rest) =>
 const test = register((name, ...rest) => {
   if (selection.names && !selection.names.includes(name)) return
   real.test(name, { skip: rest[0].skip }, async (context) => {
+    if (hasFailed) return
     report('step', { ms: 0 })
     endIfOverBudget()
     current = name
@@ -102,7 +102,7 @@ Socket.prototype.connect = function (...args) {
   return connect.apply(this, isOutside ? [resolve('no-engine.sock')] : args)
 }
 
-const runAll = async () => {
+const loadBundle = async () => {
   const cachedData = existsSync(CODE_CACHE) ? readFileSync(CODE_CACHE) : undefined
   const script = new Script(readFileSync(BUNDLE, 'utf8'), { cachedData })
   const require = createRequire(BUNDLE)
@@ -112,22 +112,50 @@ const runAll = async () => {
     (name) => (name === 'node:test' ? standIn : require(name)),
     loaders,
   )
-  for (selection of selections) {
-    report('start')
-    const registrations = []
-    deferred = registrations
-    await loaders[selection.program]().catch(fail)
+  return { script, loaders }
+}
+
+/** A file is loaded once, and each job repeats its calls of `describe` and `test`. */
+const registrations = new Map()
+
+const runSelection = async (loaders) => {
+  const { program } = selection
+  report('start')
+  if (!registrations.has(program)) {
+    deferred = []
+    registrations.set(program, deferred)
+    await loaders[program]().catch(fail)
     deferred = undefined
-    real.describe(selection.program, () => {
-      for (const add of registrations) add()
-    })
-    await real.test('end of file', () => report('step', { ms: 0 }))
   }
-  if (!cachedData && mutant === undefined) writeFileSync(CODE_CACHE, script.createCachedData())
+  real.describe(program, () => {
+    for (const add of registrations.get(program)) add()
+  })
+  await real.test('end of file', () => report('step', { ms: 0 }))
+}
+
+const runJobs = async () => {
+  const { script, loaders } = await loadBundle()
+  for await (const line of createInterface(process.stdin)) {
+    process.stdin.unref()
+    job = JSON.parse(line)
+    hasFailed = false
+    jobCpuUs = process.cpuUsage().user
+    for (selection of job.selections) if (!hasFailed) await runSelection(loaders)
+    if (job.writesCache) writeFileSync(CODE_CACHE, script.createCachedData())
+    job = {}
+    process.stdin.ref()
+    report('done')
+  }
   process.exit(0)
 }
 
-process.on('uncaughtException', fail).on('unhandledRejection', fail)
+const failUncaught = (error) => {
+  fail(error)
+  // The test may never end. Between jobs, the error belongs to no mutant.
+  if (job.bail !== false) process.exit(1)
+}
+
+process.on('uncaughtException', failUncaught).on('unhandledRejection', failUncaught)
 // A test awaits something that can no longer happen.
 process.on('beforeExit', () => process.exit(1))
-await runAll()
+await runJobs()

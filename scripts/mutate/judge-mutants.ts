@@ -1,8 +1,10 @@
 import { bundleMutants } from './bundle-mutants.ts'
 import type { Mutant } from './find-mutants.ts'
 import {
+  type Harness,
   type HarnessEvent,
   type HarnessPlace,
+  openHarness,
   runTests,
   type TestSelection,
   type TestStep,
@@ -11,17 +13,23 @@ import {
 /** `unreached`: it would have changed nothing in any test. */
 export type Verdict = 'killed' | 'survived' | 'unreached'
 
+export type Judge = {
+  /** Tries a mutant, by its index. */
+  judge(mutant: number): Promise<Verdict>
+  close(): Promise<void>
+}
+
 const BASELINE_TIMEOUT_MS = 120_000
 const TIMEOUT_FACTOR = 3
 const TIMEOUT_SLACK_MS = 2_000
 
-/** Runs the tests without a mutant, and returns a function that tries one by its index. */
+/** Runs the tests without a mutant, to learn which of them reach each. */
 export const prepareJudge = async (
   mutants: Mutant[],
   tests: string[],
   place: HarnessPlace,
   warn: (text: string) => void,
-): Promise<(mutant: number) => Promise<Verdict>> => {
+): Promise<Judge> => {
   const steps = await runBaseline(await bundleMutants(mutants, { ...place, tests }), place, warn)
   await shrinkBundle(mutants, steps, place)
   const durationMs = ({ program, names }: TestSelection): number =>
@@ -51,15 +59,47 @@ export const prepareJudge = async (
     return isKilled([...(names ? [{ program }] : []), ...selections.slice(index + 1)], mutant)
   }
 
-  return async (mutant) => {
+  // Starting a process costs more than most tests, so mutants share one while that is safe.
+  let shared: Harness | undefined
+  const unrepeatable = new Set<string>()
+  const close = async (): Promise<void> => {
+    await shared?.close()
+    shared = undefined
+  }
+
+  /** Undefined if the process may have been spoilt, by this mutant or by an earlier one. */
+  const isKilledInShared = async (selections: TestSelection[], mutant: number) => {
+    if (shared?.hasEnded()) await close()
+    shared ??= openHarness(place)
+    const { stoppedAt } = await shared.run({ selections, mutant, bail: true, timeoutMs })
+    if (!stoppedAt) return false
+    const { program, name } = stoppedAt
+    if (name && !shared.hasEnded()) {
+      const control = { program, names: [name] }
+      const again = await shared.run({ selections: [control], bail: true, timeoutMs })
+      if (!again.stoppedAt) return true
+      unrepeatable.add(`${program} ${name}`)
+    }
+    await close()
+    return undefined
+  }
+
+  const isRepeatable = ({ program, names }: TestSelection): boolean =>
+    names?.every((name) => !unrepeatable.has(`${program} ${name}`)) ?? false
+
+  const judge = async (mutant: number): Promise<Verdict> => {
     const selections = selectTests(findReachingSteps(steps, mutants, mutant))
     if (selections.length === 0) return 'unreached'
     selections.sort((a, b) => durationMs(a) - durationMs(b))
-    return (await isKilled(selections, mutant)) ? 'killed' : 'survived'
+    const quick = mutants[mutant]!.isAtLoad ? [] : selections.filter(isRepeatable)
+    const result = quick.length > 0 && (await isKilledInShared(quick, mutant))
+    const rest = result === undefined ? selections : selections.filter((s) => !quick.includes(s))
+    return result || (await isKilled(rest, mutant)) ? 'killed' : 'survived'
   }
+  return { judge, close }
 }
 
-/** Each mutant starts a process, so the script keeps only the files that reach one. */
+/** A process starts sooner if the script has only the files that reach a mutant. */
 const shrinkBundle = async (mutants: Mutant[], steps: HarnessEvent[], place: HarnessPlace) => {
   const reaching = steps.filter(({ reached }) => reached.length > 0)
   const tests = [...new Set(reaching.map(({ program }) => program))]
@@ -67,7 +107,8 @@ const shrinkBundle = async (mutants: Mutant[], steps: HarnessEvent[], place: Har
   await bundleMutants(mutants, { ...place, tests })
   // Loading the files without running a test writes the code cache.
   const selections = tests.map((program) => ({ program, names: [] }))
-  await runTests({ selections, bail: false, timeoutMs: () => BASELINE_TIMEOUT_MS }, place)
+  const timeoutMs = () => BASELINE_TIMEOUT_MS
+  await runTests({ selections, bail: false, writesCache: true, timeoutMs }, place)
 }
 
 /** Only the first test to load a module evaluates its constants, but all that use it depend on them. */

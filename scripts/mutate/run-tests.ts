@@ -13,7 +13,7 @@ export type TestStep = { program: string; name?: string; error?: string }
 export type TestSelection = { program: string; names?: string[] }
 
 export type HarnessEvent = TestStep & {
-  type: 'start' | 'step' | 'fail'
+  type: 'start' | 'step' | 'fail' | 'done'
   /** The mutants that would have changed a value. */
   reached: number[]
   ms?: number
@@ -22,22 +22,35 @@ export type HarnessEvent = TestStep & {
 /** `budgetS`: the processor time after which a mutant has survived. */
 export type HarnessPlace = { root: string; budgetS?: number; signal: AbortSignal }
 
-type HarnessJob = {
+export type HarnessJob = {
   selections: TestSelection[]
   mutant?: number
   /** Stops at the first failure. */
   bail: boolean
+  writesCache?: boolean
   timeoutMs(step: TestStep): number
 }
 
 const HARNESS = join(import.meta.dirname, 'harness.mjs')
 const POLL_MS = 200
 
-/** Runs tests in a new process. `stoppedAt` is where it failed, crashed or hung. */
-export const runTests = async (
-  job: HarnessJob,
-  { root, budgetS, signal }: HarnessPlace,
-): Promise<{ events: HarnessEvent[]; stoppedAt?: TestStep }> => {
+/** `stoppedAt` is where a job crashed or hung, or with `bail` failed. */
+export type HarnessResult = { events: HarnessEvent[]; stoppedAt?: TestStep }
+
+/** A test process, which runs one job after another. */
+export type Harness = {
+  run(job: HarnessJob): Promise<HarnessResult>
+  hasEnded(): boolean
+  close(): Promise<void>
+}
+
+/** Runs one job in a new process. */
+export const runTests = (job: HarnessJob, place: HarnessPlace): Promise<HarnessResult> => {
+  const harness = openHarness(place)
+  return harness.run(job).finally(harness.close)
+}
+
+export const openHarness = ({ root, budgetS, signal }: HarnessPlace): Harness => {
   // A test that is ended early does not clean up, so it gets a folder and a process group.
   const folder = mkdtempSync(join(tmpdir(), 'm'))
   const child = spawn(process.execPath, ['--max-old-space-size=1024', HARNESS], {
@@ -47,23 +60,46 @@ export const runTests = async (
     detached: true,
   })
   const pid = child.pid!
-  const events: HarnessEvent[] = []
-  const currentStep = (): TestStep => events.at(-1) ?? job.selections[0]!
-  let sinceMs = ownClockMs(pid)
-  child.stdin!.end(JSON.stringify({ ...job, budgetS }))
-  createInterface(child.stdio[3] as Readable).on('line', (line) => {
-    events.push(JSON.parse(line))
-    sinceMs = ownClockMs(pid)
+  let hasEnded = false
+  child.on('exit', () => {
+    hasEnded = true
+    killGroup(pid)
   })
-  const watchdog = setInterval(() => {
-    if (signal.aborted || ownClockMs(pid) - sinceMs > job.timeoutMs(currentStep())) killGroup(pid)
-  }, POLL_MS)
-  child.on('exit', () => killGroup(pid))
-  const [code] = await once(child, 'close').finally(() => clearInterval(watchdog))
-  rmSync(folder, { recursive: true, force: true, maxRetries: 3 })
-  signal.throwIfAborted()
-  if (events[0]?.type === 'fail') throw new Error(`load the compiled tests: ${events[0].error}`)
-  return code === 0 ? { events } : { events, stoppedAt: currentStep() }
+  // A process that has ended takes no job, and `closed` reports that.
+  child.stdin!.on('error', () => {})
+  const closed = once(child, 'close').then(([code]) => code as number | null)
+  const lines = createInterface(child.stdio[3] as Readable)
+
+  const run = async (job: HarnessJob): Promise<HarnessResult> => {
+    const events: HarnessEvent[] = []
+    const currentStep = (): TestStep => events.at(-1) ?? job.selections[0]!
+    let sinceMs = ownClockMs(pid)
+    const done = new Promise<0>((resolve) => {
+      lines.removeAllListeners('line').on('line', (line) => {
+        const event: HarnessEvent = JSON.parse(line)
+        if (event.type === 'done') resolve(0)
+        else events.push(event)
+        sinceMs = ownClockMs(pid)
+      })
+    })
+    child.stdin!.write(`${JSON.stringify({ ...job, budgetS })}\n`)
+    const watchdog = setInterval(() => {
+      if (signal.aborted || ownClockMs(pid) - sinceMs > job.timeoutMs(currentStep())) killGroup(pid)
+    }, POLL_MS)
+    const code = await Promise.race([done, closed]).finally(() => clearInterval(watchdog))
+    signal.throwIfAborted()
+    const failure = events.find(({ type }) => type === 'fail')
+    if (failure && !failure.program) throw new Error(`load the compiled tests: ${failure.error}`)
+    if (failure && job.bail) return { events, stoppedAt: failure }
+    return code === 0 ? { events } : { events, stoppedAt: currentStep() }
+  }
+
+  const close = async (): Promise<void> => {
+    if (!hasEnded) killGroup(pid)
+    await closed
+    rmSync(folder, { recursive: true, force: true, maxRetries: 3 })
+  }
+  return { run, hasEnded: () => hasEnded, close }
 }
 
 /** A clock that stands still while the process waits for a processor, so load causes no timeout. */

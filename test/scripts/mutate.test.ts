@@ -34,11 +34,12 @@ const judgeAll = async (t: TestContext, guard: string, tests: Record<string, str
   const root = folderWith(t, { 'guard.ts': guard, ...Object.fromEntries(files) })
   const mutants = mutantsOf(guard)
   const place = { root, signal: t.signal }
-  const judge = await prepareJudge(mutants, Object.keys(tests), place, assert.fail)
+  const { judge, close } = await prepareJudge(mutants, Object.keys(tests), place, assert.fail)
   const verdicts = []
   for (const [index, mutant] of mutants.entries()) {
     verdicts.push(`${describeMutant(mutant)}: ${await judge(index)}`)
   }
+  await close()
   return verdicts
 }
 
@@ -109,6 +110,22 @@ describe('the verdict on a mutant', () => {
       'await assertNamed(names) -> dropped: killed',
       'Boolean -> true: unreached',
       'Boolean -> false: killed',
+    ])
+  })
+
+  test('is not killed by what an earlier mutant or test has left in the process', async (t) => {
+    const guard = `export const keep = (a, b, c) => [a > 0 ? 1 : 2, b > 0 ? 1 : 2, c > 0 ? 1 : 2]`
+    const tests = `const seen = new Set()
+      let runs = 0
+      test('remembers', () => { seen.add(guard.keep(1, 1, 0)[0]); assert(!seen.has(2)) })
+      test('runs once', () => { guard.keep(1, 1, 1); assert.equal(++runs, 1) })`
+    assert.deepEqual(await judgeAll(t, guard, { 'a.test.ts': tests }), [
+      'a > 0 -> true: unreached',
+      'a > 0 -> false: killed',
+      'b > 0 -> true: unreached',
+      'b > 0 -> false: survived',
+      'c > 0 -> true: survived',
+      'c > 0 -> false: survived',
     ])
   })
 
