@@ -1,12 +1,12 @@
 import { createServer } from 'node:http'
-import { Duplex, PassThrough, type Readable } from 'node:stream'
+import { Duplex, PassThrough, Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { NodeError } from '../../src/connect/api/node-error.ts'
 import { createFrameDecoder, encodeFrame, FRAME } from '../../src/connect/bridge/frames.ts'
 
 type FakeRequest = { container: string; method: string; path: string; body: string }
 
-/** The `execStream` of an engine whose nodes respond with `answer`. If that throws anything but a NodeError, the exec fails. */
+/** The `execStream` of an engine whose nodes respond with `answer`, a stream of objects as lines. If it throws anything but a NodeError, the exec fails. */
 export const fakeBridge =
   (answer: (request: FakeRequest) => unknown) =>
   async (container: string, { stdin, signal }: { stdin: Readable; signal?: AbortSignal }) => {
@@ -15,9 +15,10 @@ export const fakeBridge =
     const server = createServer(async (request, response) => {
       const { method = '', url: path = '' } = request
       try {
-        response.end(
-          JSON.stringify(await answer({ container, method, path, body: await text(request) })),
-        )
+        const result = await answer({ container, method, path, body: await text(request) })
+        if (!(result instanceof Readable)) return void response.end(JSON.stringify(result))
+        for await (const line of result) response.write(`${JSON.stringify(line)}\n`)
+        response.end()
       } catch (error) {
         if (!(error instanceof NodeError)) output.destroy(error as Error)
         else response.writeHead(error.failure.status).end(JSON.stringify(error.failure))

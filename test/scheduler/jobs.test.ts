@@ -209,7 +209,10 @@ describe('a job', () => {
     const sim = deployed({ migrate: job('job', { placement }) })
     sim.on('h1', (table, view) => updateHostSpec(table, view, 'h2', { labels: { a: 'b' } }))
     sim.run(5_000)
-    assert.match(`${serviceOn(sim, 'h1', 'migrate').trouble?.reason}`, /^was not run: no host fits/)
+    assert.match(
+      `${serviceOn(sim, 'h1', 'migrate').trouble?.reason}`,
+      /^was not run, and needs another up: no host fits/,
+    )
     assert.deepEqual(sim.starts, [])
   })
 

@@ -1,12 +1,14 @@
 import { stripVTControlCharacters } from 'node:util'
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
+import { describeUnreachable, isHostReachable } from '../../connect/engine/host-engines.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { joinHostPort } from '../../lib/net.ts'
 import { serviceKeyOf } from '../../lib/replica-key.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { type Screen, warn } from '../../lib/terminal/screen.ts'
 import { codeOf, hasCode, mayHaveLog, type ReasonCode } from '../../spec/task/reason-code.ts'
+import type { HostView } from '../../views/placement-view.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import { formatChildReason } from '../../views/text/task-reason.ts'
 import type { OperationContext } from '../context.ts'
@@ -96,10 +98,14 @@ const describeFailure = (service: ServiceView): string => {
   // It may well run on a host that does not report.
   if (is_blocked && replicas.length === 0) return 'is not ready'
   if (!is_blocked || ready === 0) return 'does not run'
-  return replicas.some((replica) => replica.version === version)
+  return replicas.some((replica) => replica.version === version) || lacksSomeHosts(service)
     ? `has ${ready} of ${wanted} replicas ready`
     : 'is not updated yet and runs as before'
 }
+
+/** The replicas that have a host are updated without the others. */
+export const lacksSomeHosts = ({ ready, wanted, trouble }: ServiceView): boolean =>
+  ready > 0 && ready < wanted && !hasCode(trouble, 'dependency')
 
 /** Every service that depends on it starts without it. */
 const isOptional = (name: string, services: readonly ServiceView[]): boolean => {
@@ -122,6 +128,14 @@ export const warnOfDependencies = (services: readonly ServiceView[], err: Screen
     for (const { reason } of skips) {
       warn(err, printable(`${name} does not wait for a dependency: ${reason}`))
     }
+  }
+}
+
+/** An update finishes without such a host, which may be serving visitors all the same. */
+export const warnOfAbsentHosts = (hosts: readonly HostView[], err: Screen): void => {
+  for (const host of hosts.filter((each) => !isHostReachable(each) && !each.left)) {
+    const consequence = 'it may go on running an earlier release until it is back'
+    warn(err, printable(`${host.name} ${describeUnreachable(host)}; ${consequence}`))
   }
 }
 

@@ -1,9 +1,11 @@
 import type { HostClient } from '../../connect/api/host-client.ts'
+import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import type { OperationContext } from '../context.ts'
 import { followProject } from './follow-project.ts'
+import { changedByAnother } from './guard-releases.ts'
 import { readServiceFailure, warnOfDependencies } from './outcome.ts'
 
 /** By service name. */
@@ -34,6 +36,8 @@ export const scaleProject = async (
     new Map(scaled.map(({ name, version }) => [name, version])),
   )
   if (failure) throw failure
+  const lost = findLostCount(replicas, scaled)
+  if (lost) throw changedByAnother(lost, commandPrefix(context))
   warnOfDependencies(
     scaled.filter(({ wanted }) => wanted > 0),
     err,
@@ -44,3 +48,14 @@ export const scaleProject = async (
   }
   return scaled
 }
+
+/** A job keeps the replicas of its run, whatever its count. */
+const findLostCount = (
+  replicas: ReplicaCounts,
+  views: readonly ServiceView[],
+): string | undefined =>
+  Object.entries(replicas).flatMap(([name, count]) => {
+    const view = views.find((each) => each.name === name)
+    if (!view) return `${name} was removed`
+    return view.run || view.wanted === count ? [] : `${name} was scaled to ${view.wanted}`
+  })[0]

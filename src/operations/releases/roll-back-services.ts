@@ -10,7 +10,8 @@ import type { ServiceView } from '../../views/service-view.ts'
 import { formatRelease } from '../../views/text/release-id.ts'
 import type { OperationContext } from '../context.ts'
 import { followProject } from '../project/follow-project.ts'
-import { readServiceFailure } from '../project/outcome.ts'
+import { findStopFailure, guardReleases } from '../project/guard-releases.ts'
+import { readServiceFailure, warnOfAbsentHosts } from '../project/outcome.ts'
 import { startScaling } from '../project/scale-project.ts'
 import { confirm } from '../streams/confirm.ts'
 import { findBegunRollbacks, planRollback, type RollbackPlan } from './plan-rollback.ts'
@@ -40,6 +41,8 @@ export async function* rollBackServices(
   const remaining = services.filter((service) => !begun.includes(service))
   const rollbacks = await prepareRollbacks(remaining, to, host, context)
   await confirmOldSecrets(rollbacks, yes, context)
+  const awaitOne = (states: AsyncIterable<ProjectProgress>, name: string, version: string) =>
+    awaitRollback(states, name, new Map([[name, version]]), { host, context })
   for (const { project, name, image, version } of begun) {
     context.err.line(
       printable(
@@ -47,7 +50,7 @@ export async function* rollBackServices(
       ),
     )
     // This changes nothing, whereas even an empty `up` would accept the project's restored volumes.
-    yield* await awaitVersion(startScaling(host, project, {}), name, version, { host, context })
+    yield* await awaitOne(startScaling(host, project, {}), name, version)
   }
   for (const { service, target, start } of rollbacks) {
     if (target) {
@@ -57,8 +60,9 @@ export async function* rollBackServices(
       for (const warning of release ? listUnrestoredFiles(release) : [])
         warn(context.err, printable(warning))
     }
-    yield* await awaitVersion(start(), service.name, target?.version ?? '', { host, context })
+    yield* await awaitOne(start(), service.name, target?.version ?? '')
   }
+  warnOfAbsentHosts((await host.hosts()).hosts, context.err)
 }
 
 /** Changes nothing. Throws CommandError if a release or its image is gone. */
@@ -119,15 +123,23 @@ export const followRollback = (
   return followProject(states, createProgress(context.err), context, afterInterrupt)
 }
 
-const awaitVersion = async (
+/** Resolves to the services in `versions`, once they run in those. */
+export const awaitRollback = async (
   states: AsyncIterable<ProjectProgress>,
-  name: string,
-  version: string,
+  subject: string,
+  versions: Map<string, string>,
   { host, context }: { host: HostClient; context: OperationContext },
 ): Promise<ServiceView[]> => {
-  const services = await followRollback(states, name, context)
-  const results = services.filter((view) => view.name === name)
-  const failure = await readServiceFailure({ host, context }, results, new Map([[name, version]]))
+  const command = commandPrefix(context)
+  const guarded = guardReleases(states, [...versions.keys()], versions, command)
+  const services = await followRollback(guarded, subject, context)
+  const results = services.filter(({ name }) => versions.has(name))
+  const advice = results
+    .filter(({ name, version, is_blocked }) => is_blocked && version === versions.get(name))
+    .map(({ name }) => `the hosts finish the rollback of ${name} by themselves once that is fixed`)
+  const failure =
+    (await readServiceFailure({ host, context }, results, versions, advice)) ??
+    findStopFailure(results, command)
   if (failure) throw failure
   return results
 }

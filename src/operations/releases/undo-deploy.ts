@@ -7,14 +7,14 @@ import { formatAge } from '../../spec/units.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import { formatCommit, formatRelease } from '../../views/text/release-id.ts'
 import type { OperationContext } from '../context.ts'
-import { readServiceFailure } from '../project/outcome.ts'
+import { warnOfAbsentHosts } from '../project/outcome.ts'
 import { confirm } from '../streams/confirm.ts'
 import { planUndo, type UndoPlan } from './plan-undo.ts'
 import { describeCaller, keepsDeploys, requireHistory } from './read-releases.ts'
 import { assertFilesExist, listUnrestoredFiles } from './release-files.ts'
 import { assertImageExists } from './release-image.ts'
 import { formatImage } from './release-names.ts'
-import { followRollback, listOldSecrets } from './roll-back-services.ts'
+import { awaitRollback, listOldSecrets } from './roll-back-services.ts'
 
 type UndoOptions = { deploy?: string | undefined; yes?: boolean | undefined }
 
@@ -44,7 +44,9 @@ export const undoDeploy = async (
       hint: `to confirm: ${commandPrefix(context)} rollback -p ${project} --deploy ${plan.deploy.name} --yes`,
     })
   }
-  return revert(plan, host, context)
+  const reverted = await revert(plan, host, context)
+  warnOfAbsentHosts(cluster.hosts, context.err)
+  return reverted
 }
 
 const RESTORING_THE_REST =
@@ -80,7 +82,7 @@ const printPlan = ({ deploy, returns, back, kept }: UndoPlan, { err }: Operation
   }
 }
 
-const revert = async (
+const revert = (
   { deploy, returns, back }: UndoPlan,
   host: HostClient,
   context: OperationContext,
@@ -93,18 +95,9 @@ const revert = async (
     })),
     ...describeCaller(context),
   })
-  const services = await followRollback(states, deploy.project, context)
   const versions = new Map([
     ...returns.map(({ release }) => [release.service, release.version] as const),
     ...back.map(({ name, version }) => [name, version] as const),
   ])
-  const failure = await readServiceFailure({ host, context }, services, versions)
-  if (failure) throw failure
-  return [...versions].map(([name, version]) => {
-    const service = services.find((each) => each.name === name)
-    if (service?.version === version) return service
-    throw new CommandError('failed', `${name} has not returned to its earlier release`, {
-      hint: `see why: ${commandPrefix(context)} history ${deploy.project}/${name}`,
-    })
-  })
+  return awaitRollback(states, deploy.project, versions, { host, context })
 }

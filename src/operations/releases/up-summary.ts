@@ -3,6 +3,7 @@
 import { toServiceKey } from '../../lib/replica-key.ts'
 import type { NewRelease } from '../../scheduler/releases/new-release.ts'
 import type { ServiceView } from '../../views/service-view.ts'
+import { lacksSomeHosts } from '../project/outcome.ts'
 import type { Specs } from '../up/adjust-specs.ts'
 import { formatImage } from './release-names.ts'
 
@@ -29,12 +30,14 @@ export const summarizeUp = ({ released, services, specs }: FinishedUp): string[]
     const [ending, spec] = [findEnding(release, services), specs[service]]
     if (ending !== 'stands' || !spec) return `release ${number} of ${service} ${ending}`
     const image = formatImage({ name: spec.image, id: spec.image_id })
-    return `${spec.no_start ? 'created' : 'deployed'} ${service}: release ${number}, image ${image}`
+    if (spec.no_start) return `created ${service}: release ${number}, image ${image}`
+    const isIdle = services.some(({ name, wanted }) => name === service && wanted === 0)
+    return `deployed ${service}: release ${number}, image ${image}${isIdle ? '; it is scaled to 0, and does not run' : ''}`
   })
 }
 
 /** If a service was rolled back: which others were not, and how to roll those back. */
-export const adviseAfterRollback = ({ released, services }: FinishedUp): string[] => {
+export const adviseAfterRollback = ({ released, services }: FinishedUp, command = 'serfnode') => {
   const endings = released.map((release) => findEnding(release, services))
   if (!endings.includes('was rolled back')) return []
   const standing = services.filter(({ name }) =>
@@ -49,20 +52,37 @@ export const adviseAfterRollback = ({ released, services }: FinishedUp): string[
   )
   return [
     `not rolled back: ${names.join(', ')}`,
-    ...(keys.length > 0 ? [`to roll back: serfnode rollback ${keys.join(' ')}`] : []),
+    ...(keys.length > 0 ? [`to roll back: ${command} rollback ${keys.join(' ')}`] : []),
   ]
 }
 
 /** A release that waits is still deployed later, which an error alone would not suggest. */
 export const adviseOfWaiting = ({ released, services }: FinishedUp): string[] => {
-  const names = released
-    .filter((release) => findEnding(release, services) === 'is waiting')
-    .map(({ service }) => service)
-  return names.length === 0
-    ? []
-    : [
-        `the hosts will deploy ${names.join(', ')} by themselves once that is fixed; to prevent it, undo your change to the file and run up again`,
-      ]
+  const waiting = services.filter(({ name }) =>
+    released.some((each) => each.service === name && findEnding(each, services) === 'is waiting'),
+  )
+  const forecasts = waiting.map((view) => chooseForecast(view, services))
+  return [...new Set(forecasts)].map((forecast) => {
+    const names = waiting.flatMap(({ name }, index) => (forecasts[index] === forecast ? name : []))
+    return forecast.replace('NAMES', names.join(', '))
+  })
+}
+
+const chooseForecast = (view: ServiceView, services: readonly ServiceView[]): string => {
+  if (awaitsEndedJob(view, services))
+    return 'the hosts will not deploy NAMES until a job has run; once that is fixed, run up again'
+  return lacksSomeHosts(view)
+    ? 'the hosts deploy NAMES now as far as they can, and the rest once that is fixed; to go back, undo your change and run up again'
+    : 'the hosts will deploy NAMES by themselves once that is fixed; to prevent it, undo your change and run up again'
+}
+
+/** Only `up` starts a job again that has failed or has found no host. */
+const awaitsEndedJob = ({ needs }: ServiceView, services: readonly ServiceView[]): boolean => {
+  // Each step leaves out what it has seen, because services from two files may form a cycle.
+  const others = services.filter(({ name }) => !needs.includes(name))
+  return services
+    .filter(({ name, state }) => needs.includes(name) && state === 'failed')
+    .some((need) => (need.is_blocked ? awaitsEndedJob(need, others) : need.run !== undefined))
 }
 
 const findEnding = ({ service, version }: NewRelease, services: readonly ServiceView[]): Ending => {
@@ -72,7 +92,6 @@ const findEnding = ({ service, version }: NewRelease, services: readonly Service
     return view.is_blocked ? 'is waiting' : 'has failed'
   }
   if (view?.trouble?.version === version) return 'was rolled back'
-  return view?.rolled_back_from === version
-    ? 'has failed, and so has its rollback'
-    : 'was replaced by another command'
+  if (view?.rolled_back_from !== version) return 'was replaced by another command'
+  return view.is_blocked ? 'was rolled back' : 'has failed, and so has its rollback'
 }

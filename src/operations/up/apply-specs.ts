@@ -1,5 +1,6 @@
 import { createHostClient } from '../../connect/api/host-client.ts'
 import type { ProjectProgress } from '../../connect/api/routes.ts'
+import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import type { UpdateOptions } from '../../scheduler/recreate.ts'
 import type { NewRelease } from '../../scheduler/releases/new-release.ts'
@@ -7,14 +8,18 @@ import type { ServiceView } from '../../views/service-view.ts'
 import type { ServiceDeps } from '../down/remove-services.ts'
 import { prepareResume } from '../lifecycle/resume-replicas.ts'
 import { type Follow, withRollout } from '../project/follow-project.ts'
+import { guardReleases } from '../project/guard-releases.ts'
 import type { DeploySource } from '../releases/read-releases.ts'
 import type { Specs } from './adjust-specs.ts'
-import { guardRuns } from './guard-runs.ts'
 import { parseScale, type UpOptions } from './options.ts'
 import type { ProjectSettings } from './project-settings.ts'
 import { prepareDependentRestarts } from './restart-dependents.ts'
 
-export type ApplyOptions = Pick<UpOptions, 'start' | 'scale' | 'waitTimeout'> & UpdateOptions
+export type ApplyOptions = Pick<UpOptions, 'start' | 'scale' | 'waitTimeout'> &
+  UpdateOptions & {
+    /** As in Compose, an `up` in the foreground lives on when another command changes a service. */
+    isAttached?: boolean
+  }
 
 type StoreOptions = ApplyOptions & {
   current: readonly ServiceView[] | undefined
@@ -24,8 +29,14 @@ type StoreOptions = ApplyOptions & {
   onStored?(): Promise<void>
 }
 
-/** All services of the project, and the releases that were made unless the node is an older one. */
-type Applied = { services: readonly ServiceView[]; released: readonly NewRelease[] | undefined }
+type Applied = {
+  /** All of the project. */
+  services: readonly ServiceView[]
+  /** Undefined if the node is an older one. */
+  released: readonly NewRelease[] | undefined
+  /** By service. The node may store a spec under a version of its own. */
+  versions: ReadonlyMap<string, string>
+}
 
 /** Stores the specs, and waits until the project has settled. */
 export const applySpecs = async (
@@ -40,19 +51,31 @@ export const applySpecs = async (
   const signal = AbortSignal.any([deps.context.signal, expired.signal])
   const host = createHostClient(deps.host.docker, deps.host.id, signal)
   const context = { ...deps.context, signal }
+  let isStored = false
+  const onStored = async (): Promise<void> => {
+    isStored = true
+    await options.onStored?.()
+  }
   try {
     return await withRollout(Object.keys(specs), deps.progress, context, (follow) =>
-      storeAndStart(project, specs, options, { ...deps, host, context, follow }),
+      storeAndStart(project, specs, { ...options, onStored }, { ...deps, host, context, follow }),
     )
   } catch (error) {
     if (!expired.signal.aborted) throw error
+    const next = isStored
+      ? describeUnfinishedUp(project)
+      : 'the node has not confirmed the request, so the hosts may not have it; repeat the command'
     throw new CommandError('failed', `${project} is not ready after ${waitTimeout} s`, {
-      hint: 'it goes on starting; see what it waits for with: serfnode ps',
+      hint: `${next}\nsee what it waits for with: ${commandPrefix(context)} ps`,
     })
   } finally {
     clearTimeout(timer)
   }
 }
+
+/** Only the command starts stopped replicas, restarts dependents and overrides an earlier `scale`. */
+export const describeUnfinishedUp = (project: string): string =>
+  `the hosts go on deploying ${project}; to wait for them and finish the rest, repeat the command`
 
 const storeAndStart = async (
   project: string,
@@ -62,6 +85,8 @@ const storeAndStart = async (
 ): Promise<Applied> => {
   let stored: Promise<void> | undefined
   let released: Applied['released']
+  const versions = new Map<string, string>()
+  const guarded = Object.keys(specs).filter((name) => !options.isAttached || specs[name]?.is_job)
   async function* noteReleases(states: AsyncIterable<ProjectProgress>) {
     for await (const state of states) {
       released ??= state.released
@@ -72,7 +97,7 @@ const storeAndStart = async (
   }
   const send = (action: 'up' | 'scale', body: object) => {
     const states = noteReleases(host.follow(`/v1/projects/${project}/${action}`, body))
-    return follow(guardRuns(states, Object.keys(specs)))
+    return follow(guardReleases(states, guarded, versions, commandPrefix(context)))
   }
   const restartDependents = await prepareDependentRestarts(project, specs, {
     host,
@@ -95,7 +120,7 @@ const storeAndStart = async (
   if (Object.keys(replicas).length > 0) services = await send('scale', { replicas })
   if (await resume?.(services)) services = await send('up', { services: {} })
   await restartDependents(services)
-  return { services, released }
+  return { services, released, versions }
 }
 
 /** An earlier `serfnode scale` outlasts an `up` with the file's number, but not `--scale`. */

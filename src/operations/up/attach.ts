@@ -98,7 +98,8 @@ const runUntilEnded = async (
   options: UpOptions & ExitOptions,
   context: OperationContext,
 ): Promise<ContainerExit[]> => {
-  const { services, failure } = await applyUp(prepared, { ...options, rollback: false }, context)
+  const request = { ...options, rollback: false, isAttached: true }
+  const { services, failure } = await applyUp(prepared, request, context)
   if (failure && services.some(couldNotStart)) {
     // The node may report a failed job before the engine's event of its exit arrives here.
     const jobs = services.filter(({ name, run }) => run !== undefined && watched.includes(name))

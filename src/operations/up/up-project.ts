@@ -23,8 +23,10 @@ import { reportRisks } from '../hosts/report-risks.ts'
 import type { ClusterConnection } from '../images/cluster-images.ts'
 import { lendLogins } from '../images/lend-logins.ts'
 import { reportInterrupt } from '../project/follow-project.ts'
+import { findStopFailure } from '../project/guard-releases.ts'
 import {
   readServiceFailure,
+  warnOfAbsentHosts,
   warnOfCrashLoops,
   warnOfDependencies,
   warnOfMisplacement,
@@ -35,7 +37,7 @@ import { type DeploySource, describeDeploySource } from '../releases/read-releas
 import { adviseAfterRollback, adviseOfWaiting, summarizeUp } from '../releases/up-summary.ts'
 import type { Specs } from './adjust-specs.ts'
 import { announcePlan } from './announce-plan.ts'
-import { type ApplyOptions, applySpecs } from './apply-specs.ts'
+import { type ApplyOptions, applySpecs, describeUnfinishedUp } from './apply-specs.ts'
 import { confirmUrls, printUrls } from './confirm-urls.ts'
 import type { UpOptions } from './options.ts'
 import { createOrphanRemover, findOrphans } from './orphans.ts'
@@ -102,7 +104,7 @@ const deployAndConfirm = async (
   let afterInterrupt: string | undefined
   try {
     const { services, failure, summary } = await applyUp(prepared, options, context, () => {
-      afterInterrupt = `the hosts go on deploying ${name}; to wait for them and finish the rest, repeat the command`
+      afterInterrupt = describeUnfinishedUp(name)
     })
     if (!context.err.hidesProgress) for (const line of summary) context.err.line(printable(line))
     if (failure) throw failure
@@ -241,13 +243,12 @@ const storeAndAwait = async (
     },
     source,
   }
-  const { services, released } = await applySpecs(project.name, specs, request, deps)
+  const { services, released, versions } = await applySpecs(project.name, specs, request, deps)
   await orphans.removeAmong(services)
   await recordChanges()
   const requestedVersions = new Map([
     ...Object.entries(specs).map(([name, { version }]) => [name, version] as const),
-    // The node may store a spec under a version of its own.
-    ...(released ?? []).map(({ service, version }) => [service, version] as const),
+    ...versions,
   ])
   const finished = released && { released, services, specs }
   const requested = services.filter(({ name }) => requestedVersions.has(name))
@@ -256,14 +257,15 @@ const storeAndAwait = async (
   warnOfCrashLoops(requested, context.err)
   for (const warning of listStandbyWarnings(specs, cluster.hosts))
     warn(context.err, printable(warning))
-  return {
-    services: requested,
-    failure: await readServiceFailure(
-      deps,
-      services,
-      requestedVersions,
-      finished && [...adviseAfterRollback(finished), ...adviseOfWaiting(finished)],
-    ),
-    summary: finished ? summarizeUp(finished) : [],
-  }
+  const command = commandPrefix(context)
+  const advice = finished && [
+    ...adviseAfterRollback(finished, command),
+    ...adviseOfWaiting(finished),
+  ]
+  const failure =
+    (await readServiceFailure(deps, services, requestedVersions, advice)) ??
+    findStopFailure(options.start === false ? [] : requested, command)
+  if (!failure && released?.some(({ number }) => number > 1))
+    warnOfAbsentHosts(cluster.hosts, context.err)
+  return { services: requested, failure, summary: finished ? summarizeUp(finished) : [] }
 }

@@ -15,6 +15,7 @@ export const judgeStart = (
   const hooks = judgeHooks(status)
   if (hooks !== undefined) return hooks
   if (!status || !hasChanged(status, before)) return false
+  if (status.state === 'stopped' && before?.state === 'waiting') return 'was stopped meanwhile'
   if (status.state === 'backoff')
     return hasCode(lastReason(status), 'exit') || `could not start: ${status.last_reason ?? ''}`
   return status.state === 'running' || status.state === 'paused' || isFinalState(status.state)

@@ -45,7 +45,7 @@ export const hasFailed = (state: RunState | undefined): boolean =>
 
 /** Why nothing more is to be expected of a run that has no outcome. */
 export const explainStalledRun = (run: RunStatus, { hosts }: ClusterState): string | undefined => {
-  if (run.state === 'unplaced') return `was not run: ${run.reason}`
+  if (run.state === 'unplaced') return `was not run, and needs another up: ${run.reason}`
   if (run.state !== 'unknown') return undefined
   const name = hosts.get(run.host ?? '')?.name
   return name === undefined

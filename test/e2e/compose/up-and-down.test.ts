@@ -130,6 +130,20 @@ describe('compose up and down', { skip: noLab() }, () => {
     assert.match(stderr, /shop is not ready after 1 s/)
   })
 
+  test('up fails if another up replaces its release before that is ready', async () => {
+    const healthcheck = { test: 'test $$V = second', interval: '1s', start_period: '1h' }
+    const release = (V: string) =>
+      write({ db: { ...idle, image: 'sick', healthcheck, environment: { V } } })
+    await release('first')
+    const first = tryCompose('up', '-d')
+    await untilMatch(() => run(host, 'history', 'shop/db'), /\$V/)
+    await release('second')
+    await compose('up', '-d')
+    const { code, stderr } = await first
+    assert.match(stderr, /error: release \d+ of db was replaced by another command/)
+    assert.equal(code, 1)
+  })
+
   test('down --rmi all --remove-orphans leaves neither containers nor images', async () => {
     await compose('down', '--rmi', 'all', '--remove-orphans')
     assert.deepEqual(

@@ -2,10 +2,11 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { Screen } from '../../../src/lib/terminal/screen.ts'
 import { describeServiceState } from '../../../src/operations/progress/service-state.ts'
+import { guardReleases } from '../../../src/operations/project/guard-releases.ts'
 import { findServiceFailure, warnOfCrashLoops } from '../../../src/operations/project/outcome.ts'
 import { couldNotStart } from '../../../src/operations/up/exit-policy.ts'
-import { guardRuns } from '../../../src/operations/up/guard-runs.ts'
 import { findStaleDependents } from '../../../src/operations/up/restart-dependents.ts'
+import { judgeStart } from '../../../src/runtime/replicas/start-verdict.ts'
 import type { ServiceView } from '../../../src/views/service-view.ts'
 import { spec } from '../../runtime/replicas/fixtures.ts'
 
@@ -103,21 +104,36 @@ test('a service that is ready between its crashes is reported as in a crash loop
   assert.deepEqual([web, worker].map(describeServiceState), ['ready', 'crash-loop'])
 })
 
-describe('an up that waits for a job', () => {
+describe('a command that waits for a service', () => {
   const follow = async (...later: ServiceView[]): Promise<void> => {
     async function* states() {
       yield { services: [view('migrate', { run: '1' })], over: false }
       yield { services: later, over: true }
     }
-    for await (const _ of guardRuns(states(), ['migrate']));
+    for await (const _ of guardReleases(states(), ['migrate'], new Map(), 'serfnode'));
   }
 
-  test('accepts a later run of the same version', () => follow(view('migrate', { run: '2' })))
+  test('accepts a later run of the same job', () => follow(view('migrate', { run: '2' })))
 
-  test('fails if the job is replaced by another version, or removed', async () => {
-    await assert.rejects(follow(view('migrate', { run: '2', version: 'b' })), /the job migrate/)
-    await assert.rejects(follow(), /the job migrate/)
+  test('fails if it is replaced by another version, or removed', async () => {
+    await assert.rejects(follow(view('migrate', { version: 'b' })), /migrate was replaced/)
+    await assert.rejects(follow(), /migrate was removed/)
+    await assert.rejects(follow(view('migrate', { state: 'stopping' })), /migrate was removed/)
   })
+
+  test('blames no command for a rollback by the hosts, or for the loss of all hosts', async () => {
+    const trouble = { version: 'a', reason: 'oops', lines: [] }
+    await follow(view('migrate', { version: 'b', trouble }))
+    await follow(view('migrate', { version: 'b', rolled_back_from: 'a' }))
+    await follow(view('migrate', { state: 'failed', wanted: 0 }))
+  })
+})
+
+test('a start that waits has failed if the replica is stopped instead', () => {
+  const [running] = view('web').replicas
+  const stopped = { ...running!, state: 'stopped', since: 'later' } as const
+  assert.equal(judgeStart(stopped, { ...running!, state: 'waiting' }), 'was stopped meanwhile')
+  assert.equal(judgeStart(stopped, { ...running!, state: 'stopped' }), true)
 })
 
 test('only a running, unchanged dependent with restart: true is restarted for a new dependency', () => {

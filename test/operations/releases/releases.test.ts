@@ -10,18 +10,18 @@ import {
 } from '../../../src/operations/releases/up-summary.ts'
 import { applyProject } from '../../../src/scheduler/desired-state.ts'
 import type { NewRelease } from '../../../src/scheduler/releases/new-release.ts'
-import type { ServiceSpec } from '../../../src/spec/service/service-spec.ts'
-import { toServiceViews } from '../../../src/views/service-view.ts'
+import { DEFAULT_PLACEMENT, type ServiceSpec } from '../../../src/spec/service/service-spec.ts'
+import { type ServiceView, toServiceViews } from '../../../src/views/service-view.ts'
 import { job, serviceOn } from '../../scheduler/job-fixtures.ts'
 import { broken, deploy, releasesOn, version } from '../../scheduler/releases/fixtures.ts'
 import { createSimulation, type Simulation } from '../../scheduler/simulation.ts'
 
-const finishUp = (sim: Simulation, specs: Record<string, ServiceSpec>) => {
+const finishUp = (sim: Simulation, specs: Record<string, ServiceSpec>, ms = 5_000) => {
   let released: NewRelease[] = []
   sim.on('h1', (table, view) => {
     released = applyProject(table, view, 'shop', { services: specs })
   })
-  sim.run(5_000)
+  sim.run(ms)
   return { released, specs, services: toServiceViews(sim.host('h1').view!, new Map()) }
 }
 
@@ -87,6 +87,94 @@ describe('a finished up', () => {
       'not rolled back: api, cache (new), migrate (a job)',
       'to roll back: serfnode rollback shop/api',
     ])
+  })
+})
+
+describe('what an up says while a host is away', () => {
+  const placement = { ...DEFAULT_PLACEMENT, has_data: true, volumes: ['shop_data'] }
+  const withData = { in_place: true, placement }
+  const spread = { replicas: 3, placement: { ...DEFAULT_PLACEMENT, most_per_host: 1 } }
+  const after = (service: string) => ({
+    needs: [{ service, condition: 'service_completed_successfully' } as const],
+  })
+  const describeFailure = ({ services }: { services: ServiceView[] }): string =>
+    `${findServiceFailure(services, new Map([['web', 'bbbbbbbb']]))?.message}`
+
+  /** h3 has the data, and is cut off. */
+  const withoutH3 = (specs: Record<string, ServiceSpec>) => {
+    const sim = createSimulation(3)
+    sim.up('h3', specs)
+    sim.run(10_000)
+    sim.partition({ side: ['h3'] })
+    sim.run(30_000)
+    const running = (name: string): string =>
+      sim.hosts
+        .flatMap(({ containers }) => [...containers])
+        .flatMap(([key, { spec }]) => (key.startsWith(`shop/${name}/`) ? spec.version[0] : []))
+        .join('')
+    const heal = (): void => {
+      sim.partition({ side: [] })
+      sim.run(30_000)
+    }
+    return { sim, running, heal }
+  }
+
+  test('is that the hosts deploy a release once its data is back, unless it is undone', () => {
+    for (const last of ['b', 'a']) {
+      const { sim, running, heal } = withoutH3({ web: version('a', withData) })
+      const finished = finishUp(sim, { web: version('b', withData) })
+      assert.match(`${adviseOfWaiting(finished)}`, /^the hosts will deploy web by themselves once/)
+      if (last === 'a') finishUp(sim, { web: version('a', withData) })
+      assert.equal(running('web'), 'a')
+      heal()
+      assert.equal(running('web'), last)
+    }
+  })
+
+  test('is that the replicas which have a host are updated at once', () => {
+    const { sim, running, heal } = withoutH3({ web: version('a', spread) })
+    const finished = finishUp(sim, { web: version('b', spread) }, 0)
+    assert.match(describeFailure(finished), /^web has 2 of 3 replicas ready: no host fits/)
+    assert.match(`${adviseOfWaiting(finished)}`, /^the hosts deploy web now as far as they can/)
+    sim.run(10_000)
+    assert.equal(running('web'), 'bba')
+    heal()
+    assert.equal(running('web'), 'bbb')
+  })
+
+  test('is not that a rollback has failed, when a replica only lacks its host', () => {
+    const { sim, running } = withoutH3({ web: version('a', spread) })
+    const finished = finishUp(sim, { web: { ...broken('b'), ...spread } })
+    assert.deepEqual(summarizeUp(finished), ['release 2 of web was rolled back'])
+    assert.equal(running('web'), 'aaa')
+  })
+
+  test('is that a job which found no host needs another up, and so does what waits for it', () => {
+    const shop = (name: string) => ({
+      migrate: job('job', { placement: { ...DEFAULT_PLACEMENT, of_home: ['device /dev/a'] } }),
+      seed: job('job', { ...after('migrate'), version: name.repeat(8) }),
+      web: version(name, after('seed')),
+    })
+    const { sim, running, heal } = withoutH3(shop('a'))
+    const advice = adviseOfWaiting(finishUp(sim, shop('b')))
+    assert.match(`${advice}`, /^the hosts will not deploy seed, web until .* run up again$/)
+    heal()
+    assert.equal(running('web'), 'a')
+    finishUp(sim, shop('b'), 15_000)
+    assert.equal(running('web'), 'b')
+  })
+
+  test('is that the hosts run a job which only waits for a database, and go on after it', () => {
+    const shop = (name: string) => ({
+      db: version('a', withData),
+      migrate: job('job', { needs: [{ service: 'db', condition: 'service_healthy' }] }),
+      web: version(name, after('migrate')),
+    })
+    const { sim, running, heal } = withoutH3(shop('a'))
+    const advice = adviseOfWaiting(finishUp(sim, shop('b')))
+    assert.match(`${advice}`, /^the hosts will deploy web by themselves/)
+    heal()
+    assert.equal(running('web'), 'b')
   })
 })
 

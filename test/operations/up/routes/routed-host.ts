@@ -58,8 +58,8 @@ const inspectImage = async (name: string) => ({
   Config: { Labels: {}, Volumes: {}, ExposedPorts: name === 'app' ? { '3000/tcp': {} } : {} },
 })
 
-export const openRoutedHost = async (t: TestContext) => {
-  const [host, sim] = [createStockedHost(t), simulateHosts(1)]
+export const openRoutedHost = async (t: TestContext, hosts = 1) => {
+  const [host, sim] = [createStockedHost(t), simulateHosts(hosts)]
   const [actions, { table }] = [actionsOf(sim, 'h1'), sim.host('h1')]
   await host.startNode()
   host.placement['hosts'] = [hostView('h1', { capabilities: CAPABILITIES })]
