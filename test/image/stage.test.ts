@@ -5,6 +5,7 @@ import { spawn } from 'node:child_process'
 import { normalize } from 'node:path'
 import { describe, test } from 'node:test'
 import { createRandom } from '../support/random.ts'
+import { addNeighbours, noSandbox, openSandbox } from '../support/sandbox.ts'
 import { randomChanges } from './random-changes.ts'
 import { openStage } from './stage-fixture.ts'
 
@@ -170,4 +171,25 @@ test('a file that vanishes during a transfer fails only the last pass', async (t
   assert.equal(await transfer('live', filter), '0 0\n')
   await sh('echo one >doomed')
   assert.match(await transfer('last', filter), /^24 /)
+})
+
+describe('beside data that must stay', { skip: noSandbox() }, () => {
+  const RECEIVE = `mkfifo /dev/back; $0 send last /v/db /v/stage </dev/back | $0 receive >/dev/back`
+  for (const [title, step] of [
+    ['staging', '$0 stage /v/db /v/stage'],
+    ['a transfer', RECEIVE],
+  ] as const)
+    test(`${title} deletes and overwrites only in its target, and follows no link there`, async (t) => {
+      const { sh, changesOf } = await openSandbox(t)
+      await sh(`${addNeighbours('/v', 'stage.old')}; mkdir -p /v/db/folder /v/db/empty /v/stage/gone /dev/notes
+        cd /v/db; echo new | tee file hard >folder/data
+        cd /v/stage; ln -s /outside folder; ln -s /outside gone/out; ln -s /outside/data file; ln /outside/data hard`)
+      const changes = await changesOf(() =>
+        sh('TMPDIR=/dev/notes bash -o pipefail -ec "$@"', step, '/usr/lib/serfnode/volume/copy'),
+      )
+      assert.deepEqual(
+        changes.map((change) => change.replace('/v/stage/', '')),
+        ['+empty', '~file', '~folder', '+folder/data', '-gone', '-gone/out', '~hard'],
+      )
+    })
 })

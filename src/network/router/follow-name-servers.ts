@@ -30,7 +30,7 @@ const DOCKER_24_API_MINOR = 43
 /** /run is new at each start of the router, so the file keeps the first servers since then. */
 const READ_SCRIPT = `[ -e /run/first-servers ] || echo "$1" >/run/first-servers
 cat /run/first-servers /etc/resolv.conf`
-const WRITE_SCRIPT = `printf '%s\\n' "$@" >/run/upstreams.new; mv /run/upstreams.new /run/upstreams`
+export const WRITE_SCRIPT = `printf '%s\\n' "$@" >/run/upstreams.new; mv /run/upstreams.new /run/upstreams`
 
 /** Returns a function that gives the router the host's current name servers. It never rejects. */
 export const createNameServerFollower = (options: NameServerFollowerOptions) => {

@@ -19,7 +19,7 @@ const REPRODUCIBLE =
   '--format=posix --sort=name --pax-option=exthdr.name=%d/PaxHeaders/%f,delete=atime,delete=ctime'
 const PACK = `exec ${TAR} ${REPRODUCIBLE} --sparse --warning=no-file-ignored -c "$2"`
 /** tar accepts an archive that was cut off between two files. With -R it says whether it saw the end mark. */
-const UNPACK = `end=$(${TAR} --warning=no-timestamp -xpR)
+export const UNPACK = `end=$(${TAR} --warning=no-timestamp -xpR)
 case $end in *'Block of NULs'*) ;; *) echo 'the input is no complete tar archive' >&2; exit 1 ;; esac
 cat >/dev/null
 sync -f "$1/$2"`

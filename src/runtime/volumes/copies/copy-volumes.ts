@@ -150,11 +150,14 @@ export const assertRenamable = async (
 }
 
 /** The kernel refuses to replace a folder that has anything in it. Without the source, it is done already. */
-const RENAME = `
+export const RENAME = `
 if [ -d "$1" ]; then
   [ -z "$(ls -A "$1")" ] && [ -n "$(ls -A "$2")" ] || mv -T --no-copy "$1" "$2"
   sync "\${2%/*}" "\${1%/*}"
 fi`
+
+/** The note `$3` tells a rename that has happened from a copy that was never there. */
+export const INSTALL = `[ ! -d "$1" ] || { touch "$3"; sync "\${3%/*}"; }; [ -e "$3" ] || { echo "the copy $1 is gone" >&2; exit 1; }; ${RENAME}`
 
 /** Renames the volume to its superseded name, if it exists. */
 export const setAsideVolume = async (
@@ -215,10 +218,8 @@ export const installVolume = async (
   })
   await anchorVolume(engine, volume, service)
   const from = posix.join(source, '_data', folder ?? '')
-  // The note tells a rename that has happened from a copy that was never there.
-  const script = `[ ! -d "$1" ] || { touch "$3"; sync "\${3%/*}"; }; [ -e "$3" ] || { echo "the copy $1 is gone" >&2; exit 1; }; ${RENAME}`
   await runAmongVolumes(engine, copy, {
-    script,
+    script: INSTALL,
     args: [from, `${name}/_data`, `${source}/installing`],
   })
   await removeWithHelpers(docker, source)

@@ -127,7 +127,7 @@ const keepOnly = async (
 }
 
 /** A change to a file that is shared with the complete copy would change that too. */
-const REMOVE_SHARED_FILES =
+export const REMOVE_SHARED_FILES =
   'for folder; do [ ! -d "$folder" ] || find "$folder" ! -type d -links +1 -delete; done'
 
 /** Leaves the latest complete copy, whose time it resolves to, and what has arrived of the next. */
