@@ -2,8 +2,9 @@
 set -eu
 umask 077
 mkdir -p "$1"
-# Remove parts of other images, left by failed runs.
-find "${1%/*}" -mindepth 1 -maxdepth 1 ! -name "${1##*/}" -exec rm -rf {} +
+# Remove parts of other images, left by failed runs. The parent folder may also have files of the user.
+find "${1%/*}" -mindepth 1 -maxdepth 1 -type d -name "$(printf '[0-9a-f]%.0s' $(seq 16))" \
+  ! -name "${1##*/}" -exec rm -rf {} +
 free=$(df -Pm "$1" | awk 'NR == 2 { print $4 }')
 there=$(du -sm "$1" | cut -f1)
 if [ "$((free + there))" -le "$2" ]; then

@@ -7,7 +7,9 @@ shift 2
 if [ ! -d "$folder" ]; then
   mkdir -p "${folder%/*}"
   # Remove what failed runs have left.
-  find "${folder%/*}" -mindepth 1 -maxdepth 1 -mtime +1 -exec rm -rf {} +
+  archive=$(printf '[0-9a-f]%.0s' $(seq 16))
+  find "${folder%/*}" -mindepth 1 -maxdepth 1 -type d \( -name "$archive" -o -name "$archive.new" \) \
+    -mtime +1 -exec rm -rf {} +
   rm -rf "$folder.new"
   mkdir "$folder.new"
   { docker save "$@" || touch "$folder.new/failed"; } | gzip -n4 | split -b "${mb}m" - "$folder.new/part."

@@ -25,7 +25,7 @@
 
 - name: Load images
   ansible.builtin.command:
-    argv: [sh, -ec, 'cat "$0"/part.* | docker load; rm -rf "$0"; rmdir "${0%/*}"', "{{ serfnode_archive_there }}"]
+    argv: [sh, -ec, 'cat "$0"/part.* | docker load; rm -rf "$0"; rmdir "${0%/*}" 2>/dev/null || true', "{{ serfnode_archive_there }}"]
   changed_when: true
 
 # They are kept for the next run if a host has not received them.
