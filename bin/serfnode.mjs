@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 // Starts the command: dist/cli.cjs, which a package brings along and a checkout makes of its sources.
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 
@@ -31,7 +31,14 @@ const start = async () => {
 const words = process.argv.slice(2)
 if (words.length === 1 && ['-V', '--version'].includes(words[0])) {
   // Answered here, since it needs nothing of the program.
-  console.log(JSON.parse(readFileSync(pathOf('package.json'), 'utf8')).version)
+  const { version } = JSON.parse(readFileSync(pathOf('package.json'), 'utf8'))
+  try {
+    // `console.log` would ignore a full disk.
+    writeFileSync(1, `${version}\n`)
+  } catch ({ code, message }) {
+    if (code !== 'EPIPE') console.error(`error: cannot write the output: ${message}`)
+    process.exit(code === 'EPIPE' ? 0 : 1)
+  }
 } else {
   await start()
 }

@@ -7,6 +7,7 @@ import { VERSION } from '../lib/version.ts'
 import { formatError } from '../operations/format-error.ts'
 import { type AimAdvice, createAimAdvice } from './clusters/aim-advice.ts'
 import { chooseTarget } from './clusters/choose-target.ts'
+import { isListing } from './clusters/command-scopes.ts'
 import { type Invocation, runOnTarget } from './clusters/run-on-target.ts'
 import type { Command, CommandContext, ProcessContext } from './command.ts'
 import { withComposeGuard } from './compose-guard.ts'
@@ -27,11 +28,12 @@ import {
 /**
  * Runs a command line (without `node` and `serfnode`) and resolves to its exit code: 0, 2 for usage
  * and configuration errors, 1 for other failures, 130 if it was interrupted. Like Compose,
- * `serfnode compose` has 1 for all errors.
+ * `serfnode compose` has 1 for all errors. It sets `output` once it knows the command.
  */
 export const runCli = async (
   args: readonly string[],
   processContext: ProcessContext,
+  output = { isListing: true },
 ): Promise<number> => {
   const { out, signal, inNode } = processContext
   let { err } = processContext
@@ -67,17 +69,14 @@ export const runCli = async (
       isDockerCompose,
     )
     aim = await createAimAdvice({ ...target, env })
-    return await dispatch(
-      { session, aim },
-      {
-        ...processContext,
-        argv: translateLegacyFlags(argv),
-        ...target,
-        env,
-        err,
-        inNode: inNode && isDefaultEngine,
-      },
-    )
+    return await dispatch({ session, aim }, output, {
+      ...processContext,
+      argv: translateLegacyFlags(argv),
+      ...target,
+      env,
+      err,
+      inNode: inNode && isDefaultEngine,
+    })
   } catch (error) {
     // Commander has already printed its message.
     if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : isCompose ? 1 : 2
@@ -104,6 +103,7 @@ const translateCompose = async ([, ...words]: readonly string[]): Promise<string
 
 const dispatch = async (
   target: Pick<Invocation, 'session' | 'aim'>,
+  output: { isListing: boolean },
   context: CommandContext,
 ): Promise<number> => {
   const { argv, out } = context
@@ -127,6 +127,7 @@ const dispatch = async (
     const parser = register(program, name, command)
     parser.action(async () => {
       const options = parsedOptions(parser)
+      output.isListing = isListing(ALIASES[name] ?? name, options)
       const run = (checked: CommandContext): Promise<number> =>
         execute(command, options, withComposeGuard(name, options, checked))
       code = await runOnTarget(

@@ -49,7 +49,11 @@ export const writeDurable = async (path: string, text: string, mode = 0o644): Pr
     await file.writeFile(text)
     await file.sync()
   })
-  const folder = await open(dirname(path), constants.O_RDONLY)
+  await syncFolder(dirname(path))
+}
+
+export const syncFolder = async (path: string): Promise<void> => {
+  const folder = await open(path, constants.O_RDONLY)
   await folder.sync().finally(() => folder.close())
 }
 

@@ -36,6 +36,12 @@ export const findScope = (command: string, options: Options): CommandScope => {
   return SCOPES_BY_OPTIONS[command]?.(options) ?? 'changes'
 }
 
+/** Whether its reader may stop early. Any other command has then lost output, or has not finished. */
+export const isListing = (command: string, { action = '' }: Options): boolean =>
+  /\b(ls|list|watch|ps|top|stats|logs|events|members|handlers|history|explain|images|volumes|version) ?$/.test(
+    `${command} ${action}`,
+  )
+
 /** The options that find the command's Compose file; undefined if it uses none. */
 export const findProjectOptions = (
   name: string,

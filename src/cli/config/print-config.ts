@@ -1,7 +1,5 @@
-import { writeFile } from 'node:fs/promises'
-import { resolve } from 'node:path'
-import { CommandError } from '../../lib/command-error.ts'
 import { warn } from '../../lib/terminal/screen.ts'
+import { writeOutput } from '../../lib/write-output.ts'
 import {
   chooseFolder,
   noFileError,
@@ -30,12 +28,7 @@ export const printConfig = async (invocation: Invocation): Promise<void> => {
   const silent = { ...context, err: { ...context.err, line: () => {} } }
   const cwd = await chooseFolder(options, silent).catch(() => findShellFolder(context))
   const text = await render({ ...invocation, context: { ...context, cwd } })
-  if (options.quiet) return
-  if (options.output === undefined) return context.out.write(text)
-  const file = resolve(context.cwd, options.output)
-  await writeFile(file, text).catch((cause: NodeJS.ErrnoException) => {
-    throw new CommandError('failed', `write ${file}: ${cause.code}`)
-  })
+  if (!options.quiet) await writeOutput([Buffer.from(text)], options.output ?? '-', context)
 }
 
 const render = async (invocation: Invocation): Promise<string> => {

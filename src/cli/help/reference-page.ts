@@ -38,7 +38,7 @@ export const cliReferencePage = async (): Promise<string> => {
       ]),
     ),
     'This page explains an option once, and refers to it from the other commands. `serfnode help COMMAND` prints all options of one command.',
-    'The exit code is 0 for success, 2 for a usage or configuration error, 1 for any other failure, and 130 after Ctrl-C.',
+    'The exit code is 0 for success, 2 for a usage or configuration error, 1 for any other failure, and 130 after Ctrl-C. A command also fails if its [output is incomplete](output.md).',
     '## Global options and variables',
     'Every command takes these options, which choose the cluster or the Docker engine.',
     table(['option', 'meaning'], ENGINE_OPTIONS.map(codeAndText)),

@@ -1,4 +1,3 @@
-import { once } from 'node:events'
 import type { Writable } from 'node:stream'
 
 const STYLE_CODES = {
@@ -79,7 +78,8 @@ export const createScreen = (output: OutputStream, env: NodeJS.ProcessEnv): Scre
     },
     write: (text) => void write(text),
     pass: async (bytes) => {
-      if (write(bytes) === false) await once(output, 'drain')
+      // An error of the stream ends the process.
+      if (write(bytes) === false) await new Promise((resolve) => output.once('drain', resolve))
     },
     line: (text = '') => void write(`${text}\n`),
     paint: createPaint(colours),

@@ -1,11 +1,13 @@
-import { realpath } from 'node:fs/promises'
+import { realpath, stat } from 'node:fs/promises'
 import { isAbsolute, posix } from 'node:path'
 import { addAbortSignal, PassThrough, Readable } from 'node:stream'
 import { CommandError } from '../../lib/command-error.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
+import { isReplaceable, writeOutput } from '../../lib/write-output.ts'
 import type { ReplicaContainer } from '../containers/replicas.ts'
 import type { StreamingContext } from '../context.ts'
+import { createTarReader, requireWholeTar } from '../volumes/archives/tar-reader.ts'
 import { extractArchive, lstatIfExists } from './extract-archive.ts'
 import { packPath } from './pack-path.ts'
 import { type CopyEnd, planCopy } from './plan-copy.ts'
@@ -39,6 +41,17 @@ const statLocally = async (path: string, follows: boolean): Promise<CopyEnd> => 
   return { path, type: stats.isDirectory() ? 'directory' : stats.isFile() ? 'file' : 'other' }
 }
 
+/** A link, pipe or device, which must not be replaced. */
+const isWrittenThrough = async (path: string): Promise<boolean> =>
+  !isReplaceable(await lstatIfExists(path)) && !(await stat(path).catch(() => {}))?.isDirectory()
+
+/** The content of the archive of one file. */
+async function* readContent(archive: Readable): AsyncGenerator<Buffer> {
+  const reader = createTarReader(archive)
+  const entry = await reader.next()
+  if (entry) yield* reader.content(entry, { isPadded: false })
+}
+
 /** Keeps a final `/` or `/.`, which have a meaning. */
 const toAbsolute = (path: string, cwd: string): string =>
   isAbsolute(path) ? path : `${cwd}/${path}`
@@ -56,19 +69,18 @@ export const copyFromContainer = async (
   { source, destination, archive = false, followLink = false }: CopyRequest,
   context: StreamingContext,
 ): Promise<void> => {
-  const { out, cwd, signal } = context
+  const { cwd, signal } = context
   const { path, type } = await statInContainer(container, source, followLink)
   if (!type) throw new CommandError('not-found', `${container.container} has no ${path}`)
-  const open = async (): Promise<Readable> =>
-    addAbortSignal(signal, await container.docker.getArchive(container.containerId, path))
-  if (destination === '-') {
-    for await (const bytes of await open()) await out.pass(bytes)
-    return
+  const open = async (): Promise<Readable> => {
+    const tar = await container.docker.getArchive(container.containerId, path)
+    return Readable.from(requireWholeTar(addAbortSignal(signal, tar)), { objectMode: false })
   }
-  const target = planCopy(
-    { path: source, type },
-    await statLocally(toAbsolute(destination, cwd), true),
-  )
+  if (destination === '-') return writeOutput(await open(), '-', context)
+  const local = toAbsolute(destination, cwd)
+  if (type === 'file' && (await isWrittenThrough(local)))
+    return writeOutput(readContent(await open()), local, context, 0o600)
+  const target = planCopy({ path: source, type }, await statLocally(local, true))
   const folder = await statLocally(target.folder, true)
   if (folder.type !== 'directory') throw noFolderError(target.folder)
   await extractArchive(

@@ -2,11 +2,22 @@
 // target: names cannot climb, no symlink is followed, and hard links lead only to the archive's own
 // files. No device is created, and no file gets a setuid or setgid bit.
 
-import { createWriteStream, type Stats } from 'node:fs'
-import { chmod, lchown, link, lstat, lutimes, mkdir, symlink, unlink } from 'node:fs/promises'
+import { randomUUID } from 'node:crypto'
+import type { Stats } from 'node:fs'
+import {
+  chmod,
+  lchown,
+  link,
+  lstat,
+  lutimes,
+  mkdir,
+  rename,
+  rm,
+  symlink,
+  writeFile,
+} from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import type { Readable } from 'node:stream'
-import { pipeline } from 'node:stream/promises'
 import { extract, type Header } from 'tar-stream'
 import { CommandError } from '../../lib/command-error.ts'
 import type { CopyTarget } from './plan-copy.ts'
@@ -53,18 +64,22 @@ const createWriter = (top: string) => {
     folders.add(path)
   }
 
-  const makeRoom = async (path: string): Promise<void> => {
+  const assertNoFolder = async (path: string): Promise<void> => {
     if (path !== top) await ensureFolder(dirname(path))
     const existing = await lstatIfExists(path)
     if (path === top || existing?.isDirectory()) throw refuse(path, 'it exists and is a folder')
-    if (existing) await unlink(path)
   }
+  const makeRoom = (path: string) => assertNoFolder(path).then(() => rm(path, { force: true }))
 
   return {
     folder: ensureFolder,
     file: async (path: string, content: AsyncIterable<unknown>): Promise<void> => {
-      await makeRoom(path)
-      await pipeline(content, createWriteStream(path, { flags: 'wx', mode: 0o600 }))
+      await assertNoFolder(path)
+      // An earlier file stays until this one is complete.
+      const partial = `${dirname(path)}/.serfnode-${randomUUID()}`
+      await writeFile(partial, content as Readable, { flag: 'wx', mode: 0o600 })
+        .then(() => rename(partial, path))
+        .finally(() => rm(partial, { force: true }))
       files.add(path)
     },
     symlink: async (path: string, target: string): Promise<void> => {
@@ -116,6 +131,8 @@ export const extractArchive = async (
       } else onSkip(name)
       entry.resume()
     }
+  } catch (error) {
+    throw archive.errored ?? error
   } finally {
     archive.destroy()
   }

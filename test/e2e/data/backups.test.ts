@@ -121,13 +121,16 @@ describe('the guide to backups, with PostgreSQL and uploads on different hosts',
 
   test('the export of a single volume names the one inside it', async () => {
     assert.match(
-      await onH1('serfnode volume export shop_data -o data.tar 2>&1'),
+      await onH1(
+        'ln -s data.tar link; serfnode volume export shop_data -o link 2>&1; tar -tf data.tar',
+      ),
       /lacks the anonymous volume \w+ \(mounted inside it, at \/var\/lib\/postgresql\/data\)/,
     )
   })
 
   test('a reader that goes away, a truncated archive and Ctrl-C change nothing, and leave nothing', async () => {
-    await onH1('serfnode volume export web | head -c 1M >cut.tar')
+    const cut = '{ serfnode volume export web; echo $? >code; } | head -c 1M >cut.tar; cat code'
+    assert.equal(await onH1(cut), '141')
     await assert.rejects(
       onH1('serfnode volume import web cut.tar --yes'),
       /it is cut off.*nothing was changed/s,

@@ -1,13 +1,15 @@
 import { CommandError } from '../../../lib/command-error.ts'
 import { toServiceKey } from '../../../lib/replica-key.ts'
+import { writeOutput } from '../../../lib/write-output.ts'
 import { currentProjectName } from '../../containers/replicas.ts'
 import type { OperationContext, StreamingContext } from '../../context.ts'
 import { openVolumeCluster } from '../host-access.ts'
 import { listClusterVolumes, matchVolumes, requireVolume } from '../volume-listing.ts'
-import { saveArchive, withProgress } from './archive-files.ts'
+import { withProgress } from './archive-files.ts'
 import { exportSets } from './export-sets.ts'
 import { exportVolume } from './export-volume.ts'
 import { selectServices } from './select-services.ts'
+import { requireWholeTar } from './tar-reader.ts'
 
 export type ExportRequest = { name: string; output?: string; on?: string }
 
@@ -21,7 +23,12 @@ export const exportArchive = async (
       hint: 'give --output FILE, or redirect it',
     })
   const archive = await chooseArchive(request, context)
-  await saveArchive(withProgress(archive, 'exported', context), output, context)
+  await writeOutput(
+    withProgress(requireWholeTar(archive), 'exported', context),
+    output,
+    context,
+    0o600,
+  )
 }
 
 const chooseArchive = async ({ name, on }: ExportRequest, context: OperationContext) => {

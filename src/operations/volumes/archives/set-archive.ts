@@ -4,7 +4,7 @@ import { buffer } from 'node:stream/consumers'
 import { pack } from 'tar-stream'
 import { CommandError } from '../../../lib/command-error.ts'
 import { type ArchiveManifest, listArchivedNames, parseManifest } from './manifest.ts'
-import { createTarReader, damagedError, END_MARK, type TarReader } from './tar-reader.ts'
+import { damagedError, END_MARK, requireWholeTar, type TarReader } from './tar-reader.ts'
 
 const MANIFEST_FILE = 'serfnode-manifest.json'
 /** A tail of zeros, as a crash leaves it, would pass for tar's own end mark. */
@@ -35,18 +35,7 @@ export async function* joinArchive(
   // An archive that an import would refuse must fail today, and not on the day that it is needed.
   parseManifest(text)
   yield await packText(MANIFEST_FILE, text, manifest.created)
-  for (const name of listArchivedNames(manifest)) {
-    const reader = createTarReader(readVolume(name))
-    try {
-      for (let entry = await reader.next(); entry; entry = await reader.next()) {
-        yield entry.header
-        yield* reader.content(entry)
-      }
-      await drain(reader.rest())
-    } finally {
-      await reader.close()
-    }
-  }
+  for (const name of listArchivedNames(manifest)) yield* requireWholeTar(readVolume(name), false)
   yield Buffer.concat([await packText(END_FILE, '', manifest.created), END_MARK])
 }
 

@@ -47,6 +47,24 @@ function* parsePax(records: Buffer): Generator<[key: string, value: string]> {
   }
 }
 
+/** Passes an archive on, and fails if it ends before its end mark. Without `keepsEnd` it drops that. */
+export async function* requireWholeTar(
+  input: AsyncIterable<Uint8Array>,
+  keepsEnd = true,
+): AsyncGenerator<Buffer> {
+  const reader = createTarReader(input)
+  try {
+    for (let entry = await reader.next(); entry; entry = await reader.next()) {
+      yield entry.header
+      yield* reader.content(entry)
+    }
+    // A stream reports its failure only at its end.
+    for await (const bytes of reader.rest()) if (keepsEnd) yield bytes
+  } finally {
+    await reader.close()
+  }
+}
+
 export type TarReader = ReturnType<typeof createTarReader>
 
 /** For the pax format. After `next`, the caller reads that entry's `content` to its end. */
@@ -101,9 +119,8 @@ export const createTarReader = (input: AsyncIterable<Uint8Array>) => {
   return {
     peek,
     next,
-    /** With its padding. */
-    async *content({ size }: TarEntry): AsyncGenerator<Buffer> {
-      for (let left = padded(size); left > 0; ) {
+    async *content({ size }: TarEntry, { isPadded = true } = {}): AsyncGenerator<Buffer> {
+      for (let left = isPadded ? padded(size) : size; left > 0; ) {
         await peek(1)
         const bytes = await read(Math.min(left, buffered.length || 1))
         left -= bytes.length
