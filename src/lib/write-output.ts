@@ -2,7 +2,7 @@
 // or device is written through, and a file keeps its owner and mode. Unlike tar, a failure leaves a
 // file its earlier content.
 import { randomBytes } from 'node:crypto'
-import { constants, createReadStream, createWriteStream, openSync, type Stats } from 'node:fs'
+import { constants, createReadStream, openSync, type Stats } from 'node:fs'
 import { access, lstat, open, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { Socket } from 'node:net'
 import { dirname, isAbsolute } from 'node:path'
@@ -75,28 +75,28 @@ const replace = async (output: Output, old: Stats | undefined): Promise<boolean>
 
 /** Appends, and moves the new content to the start once it is complete. That needs no second file. */
 const writeInPlace = async ({ chunks, path, mode, signal }: Output): Promise<void> => {
-  const isReadable = await access(path, constants.R_OK).then(
-    () => true,
-    () => false,
-  )
-  const file = await open(path, isReadable && (await stat(path)).isFile() ? 'a' : 'w', mode)
+  const isFile = (await stat(path).catch(() => undefined))?.isFile()
+  // Opened now, since the name may lead elsewhere by then. A file that cannot be read is truncated.
+  const front = isFile ? await open(path, 'r+').catch(() => undefined) : undefined
+  const file = await open(path, front ? 'a' : 'w', mode)
   try {
     const old = await file.stat()
-    const start = old.isFile() ? old.size : 0
     try {
       await writeFile(file, chunks, { signal })
       if (!old.isCharacterDevice()) await file.sync()
     } catch (error) {
-      if (old.isFile()) await file.truncate(start)
+      if (old.isFile()) await file.truncate(old.size)
       throw error
     }
-    if (start === 0) return
-    const moved = createWriteStream(path, { flags: 'r+' })
-    await pipeline(createReadStream(path, { start }), moved)
-    await file.truncate(moved.bytesWritten)
+    if (!front || old.size === 0) return
+    await writeFile(
+      front,
+      createReadStream('', { fd: front.fd, start: old.size, autoClose: false }),
+    )
+    await file.truncate((await file.stat()).size - old.size)
     await file.sync()
   } finally {
-    await file.close()
+    await Promise.all([file.close(), front?.close()])
   }
 }
 

@@ -146,6 +146,19 @@ describe('an output fails, and changes nothing,', { concurrency: 2 }, () => {
   })
 })
 
+test('a symlink that is changed meanwhile does not divert the output', async (t) => {
+  const cwd = await openFolder(t)
+  const sh = async (script: string) =>
+    (await promisify(execFile)('sh', ['-ec', script], { cwd })).stdout
+  await sh('echo old >a; echo another backup >b; ln -s a latest')
+  async function* chunks() {
+    await sh('ln -sf b latest')
+    yield Buffer.from('new rows\n')
+  }
+  await writeOutput(chunks(), 'latest', { cwd, out: undefined as never, signal: t.signal })
+  assert.equal(await sh('cat a b'), 'new rows\nanother backup\n')
+})
+
 test('an interrupt ends the wait for the reader of a FIFO, and the source is not begun', async (t) => {
   const cwd = await openFolder(t)
   await promisify(execFile)('mkfifo', ['out'], { cwd })
