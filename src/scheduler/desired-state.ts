@@ -176,7 +176,7 @@ export const planUpdate = (
   const dataLoss = checkDataLoss(serviceKey, next, view)
   if (dataLoss) {
     const hint =
-      'to place it from scratch, which stops the whole project: serfnode down, then serfnode up'
+      'undo that change; or to place it from scratch, take the whole project down, which stops it, and run up again'
     throw new SchedulerError('conflict', `${dataLoss}; ${hint}`)
   }
 

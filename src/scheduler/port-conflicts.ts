@@ -1,10 +1,12 @@
 import { projectOfKey } from '../lib/replica-key.ts'
+import { INGRESS_PROJECT } from '../spec/ingress/system-project.ts'
 import {
   formatHostPort,
   type HostPort,
   portsCollide,
   portsOnEveryHost,
 } from '../spec/service/host-ports.ts'
+import { adviseOfRenaming } from '../spec/service/other-project.ts'
 import type { ClusterState, DesiredService, ServiceEdit } from './state.ts'
 
 /** A published port is open on every host, so only one service in the cluster can have it. */
@@ -22,9 +24,15 @@ export const findPortConflict = (
       publishers.set(port.port, [...earlier, { serviceKey, port }])
       const other = earlier.find((entry) => portsCollide(port, entry.port))?.serviceKey
       if (other && (isInProject(serviceKey) || isInProject(other))) {
-        return `${serviceKey} and ${other} both publish port ${formatHostPort({ ...port, address: undefined })}; change the port of one, or add --remove-orphans if one is no longer in the file`
+        const foreign = [serviceKey, other].map(projectOfKey).find((name) => name !== project)
+        return `${serviceKey} and ${other} both publish port ${formatHostPort({ ...port, address: undefined })}; publish another port${advise(project, foreign)}`
       }
     }
   }
   return undefined
+}
+
+const advise = (project: string, other: string | undefined): string => {
+  if (!other) return '; if one is no longer in the file, --remove-orphans removes all such services'
+  return [project, other].includes(INGRESS_PROJECT) ? '' : `; ${adviseOfRenaming(other)}`
 }

@@ -104,7 +104,10 @@ describe('the system project', () => {
     const networking = toProxyService(parseIngressSettings({})).networking!
     const { statuses, record } = deploy({ web: { ...serviceSpec(), networking } })
     assert.equal(record(), undefined)
-    assert.match(statuses.get('h3')?.problem ?? '', /shop\/web both publish port 80/)
+    assert.match(
+      statuses.get('h3')?.problem ?? '',
+      /shop\/web both publish port 80; publish another port$/,
+    )
   })
 
   test('ends with the last routed service, and so do the reports of absent hosts', () => {

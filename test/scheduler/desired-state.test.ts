@@ -124,8 +124,14 @@ describe('a service', () => {
     const published = spec({ ports: [{ target: 80, published: '8080' }] })
     assert.throws(
       () => running({ web: published }).up('h2', { blog: published }),
-      /shop\/blog and shop\/web both publish port 8080/,
+      /shop\/blog and shop\/web both publish port 8080.*--remove-orphans removes/,
     )
+  })
+
+  test('under a new project name is led back to the old one, which has its port and its data', () => {
+    const web = spec({ ports: [{ target: 80, published: '8080' }] })
+    const sim = running({ web })
+    assert.throws(() => sim.up('h2', { web }, 'store'), /another port; if .* -p shop, [^;]*$/)
   })
 
   test('stays scaled until the count in its file changes', () => {

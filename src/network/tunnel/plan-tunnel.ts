@@ -70,7 +70,7 @@ const toTunnelPeer = (
 }
 
 const describeClone = ({ name }: KeyedPeer): string =>
-  `${name} has the same WireGuard key, as after cloning a machine, so its services are unreachable; on one of the two, run: docker rm -f ${ROUTER_NAME}`
+  `${name} has the same WireGuard key, as after cloning a machine, so its services are unreachable; on one of the two, whose services lose their connections for a moment, run: docker rm -f ${ROUTER_NAME}`
 
 const describeBlocked = (
   { name, address, identity: { port } }: KeyedPeer,

@@ -36,7 +36,7 @@ export const judgeNode = (observation: Observation, portsFix: string | undefined
   if (isAwayByPlan(observation))
     return warning(
       'it is drained and unreachable',
-      `switch it on, or: serfnode host rm ${host.name}`,
+      `switch it on; or if it is gone for good, give up its data: serfnode host rm ${host.name}`,
     )
   const loadFix = findOverload(observation) && adviseOnLoad(observation)
   if (host.state === 'degraded') {

@@ -102,5 +102,7 @@ export const describeUpdates = (hosts: readonly HostView[]): string =>
 
 const describeUpdate = ({ name, state }: HostView): string => {
   const update = `update ${name} with: serfnode upgrade ${name}`
-  return state === 'gone' ? `${update}, or forget it with: serfnode host rm ${name}` : update
+  return state === 'gone'
+    ? `${update}; or if it is gone for good, give up its data: serfnode host rm ${name}`
+    : update
 }

@@ -1,4 +1,5 @@
 import type { HostClient } from '../../connect/api/host-client.ts'
+import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { toServiceKey } from '../../lib/replica-key.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { listCopies } from '../../views/diagnosis/copy-notes.ts'
@@ -54,6 +55,6 @@ const copyRemainingData = async (
     .map(({ project, service }) => toServiceKey(project, service))
     .filter((key) => copied?.includes(key))
   if (running.length === 0) return
-  const advice = `later writes on ${host.name} are not in the copy; to lose none, before you switch it off: serfnode stop ${[...new Set(running)].join(' ')}`
+  const advice = `later writes on ${host.name} are not in the copy; to lose none, before you switch it off, take these offline: ${commandPrefix(context)} stop ${[...new Set(running)].join(' ')}`
   context.err.line(printable(advice))
 }

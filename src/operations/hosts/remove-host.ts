@@ -73,7 +73,7 @@ export const listIdleHostData = async (host: HostClient): Promise<string[] | und
     // Only its records keep `up` from an outdated folder or volume.
     ...(custody?.conversions ?? []).map((each) =>
       each.phase === 'done'
-        ? `converted volume ${each.volume} (serfnode down -v)`
+        ? `converted volume ${each.volume} (with all data of its project: serfnode down -v -p ${each.project})`
         : `unfinished conversion (docker volume rm -f ${each.volume}; ${toConvertCommand(each, each.key, '--cancel')})`,
     ),
     ...(shared?.certificates_until ? ['certificates (serfnode leave)'] : []),

@@ -50,7 +50,7 @@ export const undoDeploy = async (
 }
 
 const RESTORING_THE_REST =
-  'to restore those too, deploy the earlier commit, which also runs its jobs and sets its standby copies: serfnode up --build --remove-orphans'
+  'to restore those too, deploy the earlier commit, which also runs its jobs, sets its standby copies and removes the services that it lacks: serfnode up --build --remove-orphans'
 
 const printPlan = ({ deploy, returns, back, kept }: UndoPlan, { err }: OperationContext): void => {
   const { name, project, time, user, git } = deploy

@@ -62,7 +62,7 @@ export const createNode = async (
         'exists',
         `start the node: a container named ${node.name} already exists`,
         {
-          hint: `replace it with --replace, choose another --name, or remove it: serfnode rm ${node.name}`,
+          hint: `choose another --name; or stop it and take its place with --replace, or remove it: serfnode rm ${node.name}`,
         },
       )
     })

@@ -29,10 +29,9 @@ type StoreOptions = ApplyOptions & {
   onStored?(): Promise<void>
 }
 
+/** All services of the project, and the releases that were made unless the node is an older one. */
 type Applied = {
-  /** All of the project. */
   services: readonly ServiceView[]
-  /** Undefined if the node is an older one. */
   released: readonly NewRelease[] | undefined
   /** By service. The node may store a spec under a version of its own. */
   versions: ReadonlyMap<string, string>

@@ -16,7 +16,7 @@ export const warnOfChangedVolumes = async (
 ): Promise<void> => {
   if (configuredVolumes(project).length === 0) return
   for (const name of findChangedVolumes(project, await docker.listVolumes())) {
-    const hint = `to apply them, and lose its data: serfnode down, then docker volume rm ${name}`
+    const hint = `undo that change to keep its data; applying it means to take ${project.name} down and delete that data with: docker volume rm ${name}`
     warn(err, `volume ${name} keeps its old driver, driver_opts and labels; ${hint}`)
   }
 }

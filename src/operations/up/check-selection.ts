@@ -59,7 +59,7 @@ const findTakenName = (
   deployed: readonly DeployedReplica[],
 ): Finding[] => {
   const holder = deployed.find(({ status }) => name && status?.container === name)?.service
-  const message = `${name} is the name of the container of ${holder}; remove that with: serfnode down ${holder}`
+  const message = `${name} is the name of the container of ${holder}; choose another name, or if ${holder} has a new one in the file, deploy both services`
   return findIf(holder, ['container_name'], message)
 }
 

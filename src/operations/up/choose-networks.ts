@@ -80,7 +80,7 @@ export const chooseNetworks = async (
 }
 
 const describeForeign = (name: string): string =>
-  `Serfnode did not make the network ${name}, so it is used as it is, and keeps its services on this host; set external: true if that is intended, or else run serfnode down, and docker network rm ${name}`
+  `Serfnode did not make the network ${name}, so it is used as it is, and keeps its services on this host; set external: true if that is intended, or give the network another name`
 
 type NetworkReader = Pick<Docker, 'listNetworks' | 'listContainers'>
 

@@ -37,7 +37,7 @@ export const ignoresOrphans = (project: LoadedProject, { removeOrphans }: UpOpti
 export const warnOfOrphans = (names: readonly string[], { err }: OperationContext): void =>
   warn(
     err,
-    `still running, but no longer in the file: ${names.join(', ')}; to remove: --remove-orphans`,
+    `still running, but no longer in the file: ${names.join(', ')}; if another file has them, add it with -f; to stop and remove them: --remove-orphans`,
   )
 
 const hasExited = ({ State }: ContainerSummary): boolean => State === 'exited' || State === 'dead'
@@ -52,7 +52,10 @@ const warnOfExitedOneOffs = (
     .filter(hasExited)
   if (length === 0) return
   progress.done()
-  warn(context.err, `containers that run has left behind: ${length}; to remove: --remove-orphans`)
+  warn(
+    context.err,
+    `containers that run has left behind: ${length}; --remove-orphans removes them, and any service that is not in the file`,
+  )
 }
 
 /** Removes services that are no longer in the file, if the user agrees. Asks once per service. */

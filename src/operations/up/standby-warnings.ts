@@ -15,6 +15,6 @@ export const listStandbyWarnings = (
     if (standby.host !== undefined && !hosts.some(({ name }) => name === standby.host))
       return `${service} gets no standby copy until there is a host ${standby.host}`
     return standby.failover && hosts.length < MIN_FAILOVER_HOSTS
-      ? `${service} does not fail over by itself until there are three hosts; use: serfnode promote ${service}`
+      ? `${service} does not fail over by itself until there are three hosts; if its host is lost, start on the copy, without any later writes: serfnode promote ${service}`
       : []
   })

@@ -1,5 +1,7 @@
+import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { isHostReachable } from '../../connect/engine/host-engines.ts'
 import { CommandError } from '../../lib/command-error.ts'
+import { projectOfKey } from '../../lib/replica-key.ts'
 import { removeAnchors } from '../../runtime/volumes/anchors/anchor-container.ts'
 import { parseCopyName } from '../../spec/service/volume-copies.ts'
 import { isUnderWay } from '../../views/diagnosis/custody-notes.ts'
@@ -37,12 +39,13 @@ export const removeCopy = async (
     ({ installed, volumes }) => !installed && volumes.includes(copy?.volume ?? ''),
   )
   if (!copy) {
+    const serfnode = commandPrefix(context)
     throw volume.service
       ? new CommandError('conflict', `${name} is the volume of a service, and no copy`, {
-          hint: 'to delete all data of its project: serfnode down -v',
+          hint: `to find its copies and old data: ${serfnode} volume ls\nto stop its whole project, and delete all of that project's data for good: ${serfnode} down -v -p ${projectOfKey(volume.service)}`,
         })
       : new CommandError('conflict', `${name} is no copy`, {
-          hint: `to delete it, on ${volume.host}: docker volume rm ${name}`,
+          hint: `to delete it with its data, on ${volume.host}: docker volume rm ${name}`,
         })
   }
   if (isAwaited || [...moves.filter(isUnderWay), ...standbys].some(({ id }) => id === copy.id))

@@ -188,7 +188,7 @@ export const copyOnRequest = async (
     const suspicion = !isForced && findSuspicion(current, series)
     if (suspicion) {
       const advice = findStandbyPolicy(current.state, volumes)
-        ? `to copy it anyway: serfnode volume copy --force ${volumes[0]?.service}`
+        ? `to copy it anyway, in place of the last good copy: serfnode volume copy --force ${volumes[0]?.service}`
         : 'it is copied again once it is up and ready'
       throw new SchedulerError('conflict', `${suspicion}, and its data may be broken; ${advice}`)
     }

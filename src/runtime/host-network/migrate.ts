@@ -63,7 +63,7 @@ export const migrateHostNetwork = async (
     await docker.removeNetwork(REPLICA_NETWORK)
   } catch (error) {
     if (!isRefusal(error)) throw error
-    const step = `restart Docker, which refused to remove it (${describeError(error)})`
+    const step = `restart Docker, and with it all containers of that host, since it refused to remove it (${describeError(error)})`
     return { ...outdated, problem: describeProblem([step]) }
   }
   return ensureHostNetwork(docker, { readSaved: async () => saved, subnet })

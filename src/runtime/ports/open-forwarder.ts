@@ -71,7 +71,7 @@ export const explainFailure = (message: string, forwarder: PortForwarder): Forwa
   if (!hasCause(message, 'port-allocated'))
     return { reason: `${taken} is taken by another program`, port: port.port }
   // The engine's own books: a container that is starting or going, or one whose start it never finished.
-  const reason = `${taken} is reserved by Docker for no running container; if it stays so, restart Docker`
+  const reason = `${taken} is reserved by Docker for no running container; if it stays so, restart Docker, which stops the containers of that host`
   return { reason, port: port.port, isTransient: true }
 }
 

@@ -26,7 +26,8 @@ export const freeContainerName = async (
   } = namesake.Config.Labels
   const nameTaken = (by: string) =>
     new TaskError('name-taken', `the container name ${name} is used by ${by}`)
-  if (!parentId || !child) throw nameTaken('another container; rename or remove that one')
+  if (!parentId || !child)
+    throw nameTaken('another container; choose another name, or rename that one')
   // Our own container will show up in the next observation.
   if (parentId === owner.containerId) return
   const parent = await inspectIfExists(docker, parentId)

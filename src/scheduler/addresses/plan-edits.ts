@@ -145,7 +145,7 @@ const chooseDefinition = (
   }
   if (isSameNetwork(wanted, current.definition)) return wanted
   const reason = `it must be recreated for its new settings, but is in use by ${others.join(', ')}`
-  throw new AddressError(wanted.name, `${reason}; take those down first, or undo the change`)
+  throw new AddressError(wanted.name, `${reason}; undo the change, or take those offline first`)
 }
 
 /** What a project relies on that another project's network of the same name lacks. */

@@ -23,7 +23,7 @@ export const toPublishedRecord = (record: HostRecord): HostRecord =>
 /** For a degraded host. A restart would add to the load, and stop what still serves. */
 export const adviseOnEngine = (overload: string | undefined, where = 'there'): string =>
   overload === undefined
-    ? `restart Docker ${where}`
+    ? `restart Docker ${where}, which stops its containers`
     : `the host is overloaded (${overload}), so reduce its load first`
 
 export const listHealthWarnings = ({

@@ -48,7 +48,7 @@ export const explainEngineWait = (slot: Slot, view: HealthView): string | undefi
 export const describeEngineWait = (hostId: string, { state, liveness }: HealthView): string => {
   const name = hostName(state, hostId)
   return isDown(liveness.get(hostId))
-    ? `waits for ${name}, whose Docker engine did not answer when it was last seen, or for: serfnode host rm ${name}`
+    ? `waits for ${name}, whose Docker engine did not answer when it was last seen; if it is gone for good, give up its data: serfnode host rm ${name}`
     : `waits for ${name}, whose Docker engine does not answer`
 }
 

@@ -1,6 +1,7 @@
 // How the routes of an `up` fit with the rest of the cluster. Pure.
 
 import { projectOfKey, toServiceKey } from '../../lib/replica-key.ts'
+import { adviseOfRenaming } from '../service/other-project.ts'
 import type { ServiceSpec } from '../service/service-spec.ts'
 import { findPublishedPort, MOVE_INGRESS } from './check-routes.ts'
 import type { IngressRequest, RouteProblem } from './ingress-request.ts'
@@ -48,10 +49,12 @@ export const planRoutes = (
   const routes = [...stored.filter(isKept), ...requested]
   const [first] = requested
   if (!first) return { routes, problems: [] }
-  const withAdvice = (message: string, owner: string): string =>
-    projectOfKey(owner) === project && !replaced.has(owner)
-      ? `${message}; if the file has that change, deploy both services, or add --remove-orphans`
-      : message
+  const withAdvice = (message: string, owner: string): string => {
+    if (replaced.has(owner)) return message
+    return projectOfKey(owner) === project
+      ? `${message}; if the file has that change, deploy both services, or add --remove-orphans, which removes all services that it lacks`
+      : `${message}; ${adviseOfRenaming(projectOfKey(owner))}`
+  }
   const publisher = findPublisher(services, replaced, settings)
   const message = findExcess(routes) ?? (publisher && withAdvice(...publisher))
   if (message)
@@ -93,7 +96,7 @@ const findPublisher = (
     const port = findPublishedPort(spec, Object.values(ports))
     if (port)
       return [
-        `ingress needs port ${port}, which ${key} publishes; remove it there, or ${MOVE_INGRESS}`,
+        `ingress needs port ${port}, which ${key} publishes; give that service a route or another port, or ${MOVE_INGRESS}`,
         key,
       ]
   }

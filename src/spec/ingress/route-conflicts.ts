@@ -18,7 +18,7 @@ export const findRouteConflict = (
   const { name, path, scheme, certificate } = route
   const shared = listRouteNames(route).find((each) => listRouteNames(other).includes(each))
   if (shared === undefined) return undefined
-  const advice = 'choose another, or remove it there first'
+  const advice = 'choose another, since removing it there takes that site offline'
   if (name !== other.name) {
     const use = shared === other.name ? '' : `, which redirects it to ${other.name}`
     const key = shared === name ? 'url' : 'redirect_from'

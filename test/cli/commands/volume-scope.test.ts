@@ -23,6 +23,11 @@ describe('volume rm', () => {
     await (await stockVolumes(t)).refuses('volume rm -y data', /volume of a service/)
   })
 
+  test('names that project in the advice to delete it, and says that it stops', async (t) => {
+    const advice = /volume ls\nto stop its whole project, .*: serfnode down -v -p shop$/m
+    await (await stockVolumes(t)).refuses('volume rm -y data', advice)
+  })
+
   const needs = {
     'a standby series': { standbys: [transfer] },
     'a move': { moves: [{ ...transfer, phase: 'copying' }] },

@@ -121,7 +121,7 @@ describe('a converted folder', () => {
     assert.throws(() => sim.up('h1', { app: onVolume() }), UNFINISHED)
     await switchOver(await converted(sim))
     assert.deepEqual(sim.having('superseded', 'files'), ['h1'])
-    assert.throws(() => cancel(sim), /first run: serfnode down app/)
+    assert.throws(() => cancel(sim), /offline: serfnode down app -p shop$/)
   })
 
   test('may be mounted again after down -v', async () => {

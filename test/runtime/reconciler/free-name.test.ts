@@ -38,6 +38,6 @@ describe('the container name of a child', () => {
     const engine = createFakeEngine({ db: [] })
     await engine.docker.createContainer('db_app_shop', { Image: 'db' })
     const node = await startFakeNode(engine, 'shop')
-    await assert.rejects(node.run('db'), /used by another container; rename or remove that one/)
+    await assert.rejects(node.run('db'), /used by another container; choose another name/)
   })
 })

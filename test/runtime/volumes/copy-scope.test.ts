@@ -187,7 +187,7 @@ describe('the last standby copy', () => {
     [
       'stays if all volumes have become empty',
       { filled: ['standby'] },
-      'keep 100, all volumes are empty, so the last copy is kept; if that is intended: serfnode volume copy --force SERVICE',
+      'keep 100, all volumes are empty, so the last copy is kept; if that is intended, give up that copy: serfnode volume copy --force SERVICE',
     ],
     ['is replaced by force if they have', { filled: ['standby'], isForced: true }, REPLACED],
     ['is replaced if only one volume has', { filled: ['logs.stage', 'standby'] }, REPLACED],

@@ -42,7 +42,7 @@ describe('an overloaded host', () => {
     )
     host.engine.overload = undefined
     sim.run(1_000)
-    assert.match(warning(), /; restart Docker on that host$/)
+    assert.match(warning(), /; restart Docker on that host, which stops its containers$/)
   })
 })
 

@@ -65,6 +65,6 @@ export const otherClusterError = (at: string): CommandError =>
     hint: [
       `see what runs there: serfnode -H ${at} ps`,
       `to work with that cluster: serfnode context add ${at}`,
-      `to take the machine out of it: serfnode -H ${at} leave`,
+      `to take the machine out of it, which stops the services that cannot move: serfnode -H ${at} leave`,
     ].join('\n'),
   })

@@ -32,8 +32,8 @@ export const handOver = async (
         cause,
         hint: [
           `to see why: ${serfnode} explain ${service}`,
-          `to remove that service and keep its data, in its project's folder: ${serfnode} down ${service.split('/')[1]}`,
           `to keep the host: ${serfnode} host undrain ${name}`,
+          `to take that service offline and keep its data: ${serfnode} down -p ${service.replace('/', ' ')}`,
         ].join('\n'),
       },
     )

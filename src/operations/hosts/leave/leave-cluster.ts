@@ -131,7 +131,7 @@ const reviveNode = async (
     if (!State.Running || State.Restarting) return undefined
     throw new CommandError('failed', 'the node of this host does not answer', {
       cause,
-      hint: `to leave without it, on that machine: docker rm --force ${Name.slice(1)}, then repeat this command`,
+      hint: `see why, on that machine: serfnode status\nto leave without it, which stops its services without a handover: docker rm --force ${Name.slice(1)}, then repeat this command`,
     })
   }
 }

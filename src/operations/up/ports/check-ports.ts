@@ -16,6 +16,7 @@ import {
   portsOnEveryHost,
   portsOnOwnHost,
 } from '../../../spec/service/host-ports.ts'
+import { adviseOfRenaming } from '../../../spec/service/other-project.ts'
 import type { ServiceSpec } from '../../../spec/service/service-spec.ts'
 import { formatProblem } from '../../../spec/yaml/config-error.ts'
 import type { PlacementView } from '../../../views/placement-view.ts'
@@ -105,7 +106,8 @@ const findConflict = async (
   const added = findNewPorts(wanted, owners, project)
   for (const port of added) {
     const owner = findOwner(port)
-    if (owner) return { port, takenBy: owner.description, host: where, project: owner.project }
+    const other = owner?.project ?? owner?.composeProject
+    if (owner) return { port, takenBy: owner.description, host: where, project: other }
   }
 
   const listeners = await readListeners(docker, containers, signal)
@@ -130,10 +132,11 @@ const isStarting = async (docker: HostEngine['docker'], project: string, port: W
 }
 
 const advise = ({ port, project }: Conflict): string => {
-  if (port.isForIngress) return `free the port, or ${MOVE_INGRESS}`
-  return project === INGRESS_PROJECT
-    ? `publish another port, remove all routes first, or ${MOVE_INGRESS}`
-    : 'publish another port, or free this one'
+  const freeing = 'free the port, which takes offline what is served there'
+  if (project === INGRESS_PROJECT)
+    return `give the service a route or another port; or remove all routes first, which takes their sites offline; or ${MOVE_INGRESS}`
+  if (port.isForIngress) return `${freeing}; or ${MOVE_INGRESS}`
+  return `publish another port; ${project ? adviseOfRenaming(project) : `or ${freeing}`}`
 }
 
 const toError = ({ source }: LoadedProject, conflict: Conflict): CommandError => {

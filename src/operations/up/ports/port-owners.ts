@@ -4,6 +4,7 @@ import { primaryContainerName } from '../../../connect/nodes/nodes.ts'
 import type { ContainerSummary } from '../../../drivers/docker/container-types.ts'
 import { parseReplicaId } from '../../../lib/replica-key.ts'
 import { LABEL } from '../../../runtime/labels.ts'
+import { COMPOSE_PROJECT_LABEL } from '../../../runtime/networks/desired-networks.ts'
 import { findForwarders } from '../../../runtime/ports/forwarder-container.ts'
 import { heldPorts } from '../../../runtime/ports/plan-forwarders.ts'
 import { boundPorts } from '../../../runtime/ports/taken-ports.ts'
@@ -16,6 +17,7 @@ export type WantedPort = HostPort & { service: string; isForIngress?: boolean }
 export type PortOwner = {
   /** Absent unless it belongs to a project of the cluster. */
   project?: string
+  composeProject?: string | undefined
   /** Such as `the service shop/web`. */
   description: string
   ports: readonly HostPort[]
@@ -27,8 +29,13 @@ export const toPortOwners = (containers: readonly ContainerSummary[]): PortOwner
     const [forwarder] = findForwarders([container])
     const ports = [...boundPorts(container), ...(forwarder ? heldPorts(forwarder) : [])]
     const id = forwarder?.service ?? container.Labels[LABEL.replica]
+    const composeProject = container.Labels[COMPOSE_PROJECT_LABEL]
     if (id === undefined)
-      return { description: `the container ${primaryContainerName(container)}`, ports }
+      return {
+        composeProject,
+        description: `the container ${primaryContainerName(container)}`,
+        ports,
+      }
     const { project, service } = parseReplicaId(id)
     const description =
       service === PORT_PUBLISHER ? `the project ${project}` : `the service ${project}/${service}`

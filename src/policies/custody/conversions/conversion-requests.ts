@@ -47,11 +47,12 @@ export const createConversionRequests = (
       if (!conversion) throw new SchedulerError('not-found', `${volume} was never a folder`)
       if (isConverting(conversion) && state.hosts.has(conversion.host))
         throw new SchedulerError('conflict', 'it is still under way; interrupt its command first')
-      const users = listUsers(state, [{ name: volume }]).map((key) => key.split('/')[1])
+      const keys = listUsers(state, [{ name: volume }])
+      const users = keys.map((key) => key.split('/')[1])
       if (users.length > 0)
         throw new SchedulerError(
           'conflict',
-          `${volume} is in use; first run: serfnode down ${users.join(' ')}`,
+          `${volume} is in use, and the folder lacks what was written since; to cancel all the same, first take its users offline: serfnode down ${users.join(' ')} -p ${projectOfKey(keys[0] ?? '')}`,
         )
       const cancelled = {
         ...conversion,

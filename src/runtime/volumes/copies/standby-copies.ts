@@ -155,7 +155,7 @@ const hasFiles = async (workspace: Workspace, folders: readonly string[]): Promi
 const emptiedError = (volumes: readonly string[], service = 'SERVICE'): VolumeCopyError => {
   const subject = volumes.length > 1 ? 'all volumes are' : `volume ${volumes[0]} is`
   return new VolumeCopyError(
-    `${subject} empty, so the last copy is kept; if that is intended: serfnode volume copy --force ${service}`,
+    `${subject} empty, so the last copy is kept; if that is intended, give up that copy: serfnode volume copy --force ${service}`,
   )
 }
 

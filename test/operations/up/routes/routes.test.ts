@@ -158,7 +158,7 @@ describe('up refuses with file and line', () => {
     )
     write('tls.pem', issue('*.a.test').file)
     for (const [route, reason] of Object.entries({
-      'X.a.test/': 'https://x.a.test is taken by blog/web',
+      'X.a.test/': 'https://x.a.test is taken by blog/web; choose another.* offline.* -p blog',
       'http://x.a.test/api': 'a name has one scheme',
       'www.a.test/api': 'taken by blog/web, which redirects it',
       '{ url: b.test, redirect_from: x.a.test }': 'redirect_from: x.a.test is taken',
