@@ -6,6 +6,7 @@ import { STATE_TABLE } from '../cluster/catalog/tags.ts'
 import type { HostAssignments } from '../runtime/replicas/assignments.ts'
 import { localAssignments } from '../scheduler/assignments.ts'
 import type { LocalReplicas } from '../scheduler/claims.ts'
+import { createKillDeadlineTracker } from '../scheduler/kill-deadlines.ts'
 import type { createScheduler } from '../scheduler/scheduler.ts'
 import type { HostFacts } from '../scheduler/state.ts'
 import type { ClusterView } from '../scheduler/view.ts'
@@ -44,7 +45,7 @@ export type HostPassParts = {
   legacy: HostLegacy
   extensions: { update(view: ClusterView, memberAddresses: ReadonlyMap<string, string>): void }
   network: Pick<HostNetwork, 'update' | 'facts'> & { ports: Pick<HostPorts, 'facts' | 'statuses'> }
-  replicas: { wake(): void }
+  replicas: { wake(): void; endBy(deadlines: ReadonlyMap<string, number>): void }
   onView(view: ClusterView, services: readonly ServiceView[]): void
   policies: HostPolicy
 }
@@ -52,6 +53,7 @@ export type HostPassParts = {
 export const createHostPass = (state: HostState, parts: HostPassParts) => {
   const { clock, probes, anchors, legacy, network } = parts
   const { toLocalAssignments, toSharedReports } = bindNodeImage(parts.nodeImage)
+  const trackKillDeadlines = createKillDeadlineTracker()
   let desired: HostAssignments = {}
 
   const schedule = (local: NonNullable<HostState['local']>, members: readonly GossipedMember[]) => {
@@ -114,6 +116,7 @@ export const createHostPass = (state: HostState, parts: HostPassParts) => {
     const { view, wakeAt, isStable } = schedule(local, members)
     if (!parts.watchRemoval(view)) return wakeAt
     state.view = view
+    parts.replicas.endBy(trackKillDeadlines(view, local.containers.keys(), clock.now()))
     parts.images.update(view)
     // Before the assignments: a volume needs its anchor by the time its container is removed.
     const anchorsDueAt = anchors.update(view, local.volumes)

@@ -40,6 +40,8 @@ export type ObservedContainer = {
   isStale?: boolean
   /** Set by the task's source: it must be removed before its task can have another container. */
   isEvicted?: boolean
+  /** Set by the task's source: its stop waits neither for clients nor for containers that join it. */
+  isUrgent?: boolean
 }
 
 type ContainerHealth = {

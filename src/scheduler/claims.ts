@@ -81,10 +81,10 @@ const nextClaim = (slot: Slot, context: ClaimContext): Claim | undefined => {
   if (!local) return slot.target?.host === self ? createClaim(slot, context) : undefined
 
   const { claim } = local
+  if (hasLostQuorum(slot, claim, context)) return undefined
   if (mustWaitForSync(slot, local, context)) return claim
   if ((slot.run?.host ?? self) !== self) return undefined
   if (slot.owner && slot.owner.host !== self) return yieldToOwner(slot, local, slot.owner, context)
-  if (hasLostQuorum(slot, claim, context)) return undefined
   if (claim.phase === 'pending' && canActivate(slot, context)) return activateClaim(claim)
   if (claim.phase === 'suspended' && canResume(slot, claim, context)) {
     return resumeClaim(slot, claim, context)

@@ -9,7 +9,7 @@ import { type ClusterState, hostName } from './state.ts'
 type FencingView = { state: ClusterState; liveness: LivenessMap }
 
 /** Counted from the last sign of life, or from when this host regained the quorum. */
-const FENCE_AFTER_MS = 30_000
+export const FENCE_AFTER_MS = 30_000
 /** One network is enough, but a host may lack the route to some. */
 const MAX_PROBED_ADDRESSES = 3
 

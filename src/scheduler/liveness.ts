@@ -90,8 +90,9 @@ export const createLivenessTracker = ({ self, hasPeer, hasSynced }: LivenessOpti
   }
 
   const gracePeriodMs = (id: string, status: string | undefined): number => {
-    if (!seenAlive.has(id)) return STARTUP_GRACE_MS
-    return status === 'failed' ? FAILED_GRACE_MS : LEFT_GRACE_MS
+    // Serf outlives an agent, and calls only a member failed that it has seen alive.
+    if (status === 'failed') return FAILED_GRACE_MS
+    return seenAlive.has(id) ? LEFT_GRACE_MS : STARTUP_GRACE_MS
   }
 
   const assessAbsent = (

@@ -9,6 +9,7 @@ import { IDLE_PARTS, NEVER, NOTHING_OBSERVED } from './idle-parts.ts'
 
 const ORDER = [
   'schedule',
+  'deadlines',
   'images',
   'anchors',
   'extensions',
@@ -41,7 +42,7 @@ const setUp = (changes: Partial<HostPassParts> = {}) => {
     extensions: { update: note('extensions', undefined) },
     network: { ...IDLE_PARTS.network, update: note('network', undefined) },
     legacy: { ...IDLE_PARTS.legacy, withPortPublishers: (next) => note('publishers', next)() },
-    replicas: { wake: note('replicas', undefined) },
+    replicas: { wake: note('replicas', undefined), endBy: note('deadlines', undefined) },
     onView: note('view', undefined),
     policies: { update: note('policies', NEVER) },
     ...changes,
@@ -93,7 +94,7 @@ describe('a pass of a host', () => {
 
   test('assigns nothing while the legacy path is loading', () => {
     const { step } = setUp({ legacy: { ...IDLE_PARTS.legacy, prepare: () => false } })
-    assert.deepEqual(step(), ['schedule', 'images', 'anchors'])
+    assert.deepEqual(step(), ['schedule', 'deadlines', 'images', 'anchors'])
   })
 
   test('runs before the reconciler gets assignments, if the engine has changed', () => {

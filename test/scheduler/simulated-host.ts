@@ -70,6 +70,12 @@ export const createSimulatedHost = (
           ...host.routerFacts,
         }),
       },
+      replicas: {
+        ...IDLE_PARTS.replicas,
+        endBy: (deadlines) => {
+          host.killDeadlines = deadlines
+        },
+      },
       onView: (view) => Object.assign(host, { view, lastIndex: table.index() }),
       policies: { update: (view) => host.applyPolicies(view) },
     })
@@ -129,7 +135,7 @@ export const createSimulatedHost = (
   /** Sends the stop signal, which cannot be taken back, and tells whether the process has exited. */
   const stop = (container: SimulatedContainer): boolean => {
     if (!toLocalContainer(container, time.now).isRunning) return true
-    container.exitsAt ??= time.now + STOP_MS
+    container.exitsAt ??= time.now + host.stopMs
     host.wakeAt = Math.min(host.wakeAt, container.exitsAt)
     return time.now >= container.exitsAt
   }
@@ -170,6 +176,10 @@ export const createSimulatedHost = (
     }
     host.engine.keepRefusals(desired)
     for (const [key, container] of containers) {
+      const killAt = host.killDeadlines.get(key) ?? NEVER
+      if (killAt > time.now) host.wakeAt = Math.min(host.wakeAt, killAt)
+      else if (toLocalContainer(container, time.now).isRunning)
+        container.exitsAt = Math.min(container.exitsAt ?? NEVER, time.now + STOP_MS)
       const { run, upAt = run?.endsAt ?? 0, exitsAt } = container
       if (upAt > time.now) host.wakeAt = Math.min(host.wakeAt, upAt)
       const stays = exitsAt === undefined && (desired.has(key) || view.state.projects.size === 0)
@@ -185,6 +195,9 @@ export const createSimulatedHost = (
     isOn: true,
     skewMs: 0,
     busyMs: 0,
+    /** How long its containers take to stop, with their hooks and grace periods. */
+    stopMs: STOP_MS,
+    killDeadlines: new Map() as ReadonlyMap<string, number>,
     memory: 1e9,
     arch: 'amd64',
     /** Without capabilities, it counts as a host of an older release. */

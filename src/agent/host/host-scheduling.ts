@@ -11,7 +11,7 @@ import {
   toLocalVolumes,
   toSavedReports,
 } from '../../host/host-facts.ts'
-import type { HostPass } from '../../host/host-pass.ts'
+import type { HostPass, HostPassParts } from '../../host/host-pass.ts'
 import { createHostPass } from '../../host/host-pass.ts'
 import type { HostState } from '../../host/host-state.ts'
 import { createIdentityGuard } from '../../host/identity/identity-guard.ts'
@@ -79,7 +79,7 @@ export const openHostScheduling = async (identified: IdentifiedHost) => {
     () => policies.ingress(),
   )
   const policies: HostPolicies = connectPolicies(context, parts, replicas.pauses)
-  const pass: HostPass = connectPass(context, parts, policies)
+  const pass: HostPass = connectPass(context, { ...parts, replicas }, policies)
 
   const runPasses = async (): Promise<void> => {
     while (!signal.aborted)
@@ -245,7 +245,11 @@ const connectPolicies = (
   return createHostPolicies(policyContext, ACME_POLICIES)
 }
 
-const connectPass = (context: HostContext, parts: HostParts, policies: HostPolicies): HostPass => {
+const connectPass = (
+  context: HostContext,
+  parts: HostParts & Pick<HostPassParts, 'replicas'>,
+  policies: HostPolicies,
+): HostPass => {
   const { state, hasPeer, reopen, onView, wake, signal } = context
   const { catalog, probes, records, leave, onProblem, log } = context.node
   const { self, table, store, isNew } = context.identity
@@ -266,7 +270,7 @@ const connectPass = (context: HostContext, parts: HostParts, policies: HostPolic
     legacy: network.legacy,
     extensions,
     network,
-    replicas: { wake: context.wakeReplicas },
+    replicas: parts.replicas,
     onView,
     policies,
   })

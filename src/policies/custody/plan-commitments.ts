@@ -3,7 +3,11 @@
 import { findStandbyPolicy, hostSupports, listUsers } from '../../scheduler/custody/data-unit.ts'
 import { findHolder } from '../../scheduler/custody/handovers.ts'
 import { hasHeardFrom } from '../../scheduler/custody/holds.ts'
-import { protectionLevel, usesProtectionRecords } from '../../scheduler/custody/protection.ts'
+import {
+  compareProtection,
+  protectionLevel,
+  usesProtectionRecords,
+} from '../../scheduler/custody/protection.ts'
 import {
   type Commitment,
   type DataVolume,
@@ -35,7 +39,7 @@ export const planCommitments = (
     if (listUsers(state, [volume]).length === 0) return current ?? []
     const standby = findStandbyPolicy(state, [volume])
     const level = protectionLevel(standby)
-    if (current && level < protectionLevel(current.standby)) {
+    if (current && compareProtection(standby, current.standby) < 0) {
       if (current.relaxing?.level !== level)
         return { ...current, relaxing: { level, at: nextTime } }
       const change = { volume, at: current.relaxing.at }

@@ -45,12 +45,13 @@ export const findFailoverTime = (
   series: HostedSeries,
   absence: Absence | undefined,
 ): number | undefined => {
-  const { to, copy, volumes, isEnded } = series
+  const { from, to, copy, volumes, isEnded } = series
   if (to !== view.self || !copy || isEnded || absence?.outvotedSince === undefined) return undefined
   const failover = findStandbyPolicy(view.state, volumes)?.failover
-  return failover && !findFailoverObstacle(view, series, absence.lostAt)
-    ? absence.outvotedSince + failover.after
-    : undefined
+  if (!failover || findFailoverObstacle(view, series, absence.lostAt)) return undefined
+  // The lost host ends the service by the delay that it knows, and may have missed a shorter one.
+  const known = listCommitments(view.state, from, volumes).map(({ standby }) => standby.failover)
+  return absence.outvotedSince + Math.max(failover.after, ...known.map((each) => each?.after ?? 0))
 }
 
 /** Why the copy would not take over by itself, if its source was lost at `lostAt`, in Unix ms. */

@@ -9,7 +9,7 @@ type Plan = { tasks: PlannedTask[]; removals: ReconcileStep[] }
 export const removeJoinersFirst = (plan: Plan, containers: readonly ObservedContainer[]): Plan => {
   const joined = new Set(containers.flatMap(({ labels }) => joinedContainers(labels)))
   if (joined.size === 0) return plan
-  const hasJoiners = ({ id }: ObservedContainer): boolean => joined.has(id)
+  const hasJoiners = ({ id, isUrgent }: ObservedContainer): boolean => joined.has(id) && !isUrgent
   const steps = [...plan.removals, ...plan.tasks.flatMap(({ decision }) => decision.step ?? [])]
   const stranded = findJoiners(steps.flatMap(removedBy), containers)
 

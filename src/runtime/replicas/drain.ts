@@ -40,7 +40,8 @@ const CONNECTION_POLL_MS = 500
 export const advanceDrain = (container: ObservedContainer, input: DrainInput): DrainStep => {
   const { drainMs, now } = input
   const drain = input.draining.get(container.id) ?? beginDrain(container, now)
-  if (drain.isOver || drainMs === 0 || container.status !== 'running') return endDrain(drain)
+  const isOver = drain.isOver || drainMs === 0 || container.isUrgent
+  if (isOver || container.status !== 'running') return endDrain(drain)
   if (drain.droppedAt !== undefined)
     return awaitClients({ ...drain, droppedAt: drain.droppedAt }, container, input)
   const awaited = input.awaitedRouters(container, drain.id)

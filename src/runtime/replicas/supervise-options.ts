@@ -1,3 +1,4 @@
+import type { Docker } from '../../drivers/docker/client.ts'
 import type { ContainerInspect, HostConfig } from '../../drivers/docker/container-types.ts'
 import type { Logger } from '../../lib/log.ts'
 import type { RuntimeDocker } from '../docker.ts'
@@ -17,6 +18,7 @@ export type SuperviseReplicasOptions = Pick<
   'routing' | 'extraEndpoints'
 > & {
   docker: RuntimeDocker &
+    Pick<Docker, 'killContainer'> &
     RequiredImageLookup &
     ImageFetcherOptions['docker'] &
     ReplicaNetworksOptions['docker']

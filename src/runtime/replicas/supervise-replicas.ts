@@ -20,6 +20,7 @@ import { createStatusTracker } from '../reconciler/task-status.ts'
 import { swarmTaskSlot } from '../swarm-task.ts'
 import { createOwnPauses, type OwnPauses } from '../volumes/copies/own-pauses.ts'
 import { dependsOnConnections, describeUnconfirmedDrains } from './drain.ts'
+import { createFence } from './fence.ts'
 import { toOwnerContext } from './join-namespaces.ts'
 import {
   assignedImages,
@@ -43,7 +44,8 @@ import { readUsedAddresses, type SuperviseReplicasOptions } from './supervise-op
 
 /** Keeps this host's replicas as they are assigned. They keep running when the signal aborts. */
 export const superviseReplicas = (options: SuperviseReplicasOptions) => {
-  const { finalStatesFile, restartsFile, hookJournalFile, docker, log, signal } = options
+  const { finalStatesFile, restartsFile, hookJournalFile, log, signal } = options
+  const { docker, endBy, withDeadline } = createFence(options)
   const reconciler = createReconciler({
     docker,
     finalStatesFile,
@@ -72,9 +74,11 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
     onChange: wake,
     signal,
   })
-  const source = createReplicaSource(options, { reconciler, cache, outcomes, pauses, requests })
+  const parts = { reconciler, cache, outcomes, pauses, requests, withDeadline }
+  const source = createReplicaSource(options, parts)
   return {
     pauses,
+    endBy,
     wake,
     request: requests.request,
     /** Call this when a volume was created or removed, or an image deleted. */
@@ -96,11 +100,12 @@ type ReplicaSourceParts = {
   outcomes: OutcomeKeeper
   pauses: OwnPauses
   requests: ReturnType<typeof createRequestHandler>
+  withDeadline(container: ObservedContainer): ObservedContainer
 }
 
 const createReplicaSource = (
   options: SuperviseReplicasOptions,
-  { reconciler, cache, outcomes, pauses, requests }: ReplicaSourceParts,
+  { reconciler, cache, outcomes, pauses, requests, withDeadline }: ReplicaSourceParts,
 ): TaskSource<HostObservation, DesiredReplicas> => {
   const { routing, extraEndpoints, docker, node, dns, gateway, drainMs, log, signal } = options
   const { memory, wake } = reconciler
@@ -147,7 +152,7 @@ const createReplicaSource = (
       inspects: new Map(inspects.map((inspect) => [inspect.Id, inspect])),
       containers: containers
         .filter(({ taskId }) => Object.hasOwn(assignments, parseReplicaId(taskId).project))
-        .map((container) => withReplaceTimeout(container, assignments)),
+        .map((container) => withDeadline(withReplaceTimeout(container, assignments))),
       assignments,
       images,
       engine,

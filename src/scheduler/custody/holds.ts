@@ -84,15 +84,21 @@ const handedOver: HoldRule = ({ state, replica, hostId, custody }) => {
   )
 }
 
-/** The majority is going to start the service on its copy, or on one from before a move to this host. */
-const inMinority: HoldRule = ({ state, liveness, replica, hostId, custody }) => {
-  if (quorumMargin(liveness) >= 0) return undefined
-  const transfer = concerning(
-    [...custody.standbys.filter(({ to }) => to), ...state.custody.handovers],
-    replica,
-  ).find(({ volumes }) => findBindingPolicy(state, hostId, volumes)?.failover)
-  if (!transfer || isAccepted(state, hostId, transfer.volumes)) return undefined
-  const advice = `the others may take over with its standby copy; if you know that they are off: ${toAcceptCommand(transfer.volumes)}`
+/** A majority without this host starts the service on its copy, or on one from before a move to this host. */
+export const findFailoverRisk = (replica: VolumeUser, hostId: string, state: ClusterState) => {
+  const { standbys } = state.custody.hosts.get(hostId) ?? EMPTY_CUSTODY
+  const transfers = [...standbys.filter(({ to }) => to), ...state.custody.handovers]
+  const [risk] = concerning(transfers, replica).flatMap(({ volumes }) => {
+    const failover = findBindingPolicy(state, hostId, volumes)?.failover
+    return failover ? { volumes, afterMs: failover.after } : []
+  })
+  return risk && !isAccepted(state, hostId, risk.volumes) ? risk : undefined
+}
+
+const inMinority: HoldRule = ({ state, liveness, replica, hostId }) => {
+  const risk = quorumMargin(liveness) < 0 && findFailoverRisk(replica, hostId, state)
+  if (!risk) return undefined
+  const advice = `the others may take over with its standby copy; if you know that they are off: ${toAcceptCommand(risk.volumes)}`
   return { awaits: 'more than half of the hosts to be reachable', stops: true, advice }
 }
 

@@ -87,6 +87,10 @@ export const withStandbyInEarlierVersions = (service: DesiredService): DesiredSe
 export const protectionLevel = (policy: StandbyPolicy | undefined): number =>
   policy ? 1 + Number(policy.failover !== undefined) : 0
 
+/** Positive if `a` asks more of the data's host: it allows more ways to take over, or an earlier failover. */
+export const compareProtection = (a?: StandbyPolicy, b?: StandbyPolicy): number =>
+  protectionLevel(a) - protectionLevel(b) || (b?.failover?.after ?? 0) - (a?.failover?.after ?? 0)
+
 /** The policy that the host of the data must still expect others to act on. */
 export const findBindingPolicy = (
   state: ClusterState,
@@ -96,7 +100,7 @@ export const findBindingPolicy = (
   [
     findStandbyPolicy(state, volumes),
     ...listCommitments(state, hostId, volumes).map(({ standby }) => standby),
-  ].sort((a, b) => protectionLevel(b) - protectionLevel(a))[0]
+  ].sort((a, b) => compareProtection(b, a))[0]
 
 export const listCommitments = (
   { custody }: ClusterState,

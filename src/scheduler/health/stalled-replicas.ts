@@ -4,7 +4,7 @@ import { isFinalState } from '../../spec/task/status.ts'
 import type { Claimant } from '../claim-precedence.ts'
 import { isBoundByQuorum, isHeldByData } from '../groups/namespace-groups.ts'
 import { isInProgress } from '../jobs/run-status.ts'
-import { isDown } from '../liveness.ts'
+import { isDown, isFenced } from '../liveness.ts'
 import { isAtRest, isUpToDate, type Slot } from '../slots.ts'
 import { type ClusterState, hostName } from '../state.ts'
 import type { ClusterView } from '../view.ts'
@@ -28,7 +28,8 @@ export const mayOverlap = (slot: Slot): boolean =>
  * ports do not prove that a program has ended, and a degraded host cannot fence itself.
  */
 export const mayStillRun = (slot: Slot, other: Claimant, { state, liveness }: HealthView) => {
-  const isAway = isDown(liveness.get(other.host))
+  const needsFencing = isBoundByQuorum(slot) && !isHeldByData(slot)
+  const isAway = (needsFencing ? isFenced : isDown)(liveness.get(other.host))
   if (!isDegraded(state, other.host)) return !isAway
   if (slot.run) {
     // The claimant lacks the report of an earlier run.

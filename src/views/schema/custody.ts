@@ -57,7 +57,7 @@ export const CustodySchema = v.strictObject({
       relaxing: v.optional(
         described(
           v.boolean(),
-          'An `up` has removed the copy or its failover, and `to` has not heard of that yet.',
+          'An `up` has removed the copy, or removed or delayed its failover, and `to` has not heard of that yet.',
         ),
       ),
       copy: v.optional(

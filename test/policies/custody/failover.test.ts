@@ -1,10 +1,15 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { FENCE_AFTER_MS } from '../../../src/scheduler/fencing.ts'
+import { KILL_MARGIN_MS } from '../../../src/scheduler/kill-deadlines.ts'
 import { volumeKey } from '../../../src/scheduler/state.ts'
+import { job } from '../../scheduler/job-fixtures.ts'
+import { STOP_MS } from '../../scheduler/simulated-host.ts'
 import {
   type CustodySimulation,
   FAILOVER,
   simulateCustody,
+  withData,
   withStandby,
 } from './simulated-custody.ts'
 
@@ -92,5 +97,80 @@ describe('automatic failover', () => {
     sim.partition({ side: ['h1', 'h3'] })
     await sim.run(12_000)
     assert.throws(() => sim.move('h1', 'h3'), /h2 may have newer data/)
+  })
+})
+
+// The simulation fails if two hosts serve the volume at once.
+describe('a service with failover that takes an hour to stop', () => {
+  const HOUR_MS = 3_600_000
+  const failingOver = (after: number) => ({ db: withStandby({ failover: { ...FAILOVER, after } }) })
+  const deploy = async (after: number) => {
+    const sim = await simulateCustody(failingOver(after))
+    await sim.run(FENCE_AFTER_MS)
+    sim.host('h1').stopMs = HOUR_MS
+    return sim
+  }
+
+  for (const after of [FENCE_AFTER_MS, FAILOVER.after])
+    test(`gets all of ${after / 1000} s but the margin, and has ended before its copy serves`, async () => {
+      const sim = await deploy(after)
+      sim.inject('partition', 'h1')
+      await sim.until(() => sim.host('h1').containers.get('shop/db/1')?.exitsAt)
+      const signalledAt = sim.time.now
+      await sim.servesOn('', after)
+      const endedAt = sim.time.now
+      assert.equal(endedAt - signalledAt, after - KILL_MARGIN_MS + STOP_MS)
+      await sim.servesOn('h2', 30_000)
+      // The simulated hosts notice the partition up to 2 s apart.
+      assert.ok(sim.time.now - endedAt >= KILL_MARGIN_MS - 2_000)
+    })
+
+  test('ends in time if its agent restarts shortly before the deadline', async () => {
+    const sim = await deploy(FENCE_AFTER_MS)
+    sim.inject('partition', 'h1')
+    await sim.run(21_000)
+    sim.inject('restart of the agent', 'h1')
+    await sim.servesOn('', 5_000)
+    await sim.servesOn('h2')
+  })
+
+  for (const [change, side, before, after] of [
+    ['the minority lengthens', 'h1', FENCE_AFTER_MS, FAILOVER.after],
+    ['the majority shortens', 'h2', FAILOVER.after, FENCE_AFTER_MS],
+  ] as const)
+    test(`ends in time if ${change} the delay during the partition`, async () => {
+      const sim = await deploy(before)
+      sim.inject('partition', 'h1')
+      sim.up(side, failingOver(after))
+      await sim.servesOn('h2', before + 30_000)
+    })
+
+  test('gets a longer delay once the host of the copy has heard of it', async () => {
+    const sim = await deploy(FENCE_AFTER_MS)
+    sim.up('h1', failingOver(FAILOVER.after))
+    await sim.run(5_000)
+    sim.inject('partition', 'h1')
+    await sim.run(FAILOVER.after - KILL_MARGIN_MS)
+    assert.deepEqual(sim.where('db'), ['h1'])
+    await sim.servesOn('h2')
+  })
+
+  test('is not killed if a user accepts the risk', async () => {
+    const sim = await deploy(FAILOVER.after)
+    sim.inject('partition', 'h1')
+    await sim.until(() => sim.host('h1').killDeadlines.size === 1)
+    await sim.run(1_000)
+    await sim.ask('h1', ({ accept }, view) => accept(view, 'data'))
+    await sim.until(() => sim.host('h1').killDeadlines.size === 0, 1_000)
+  })
+
+  test('ends together with a job that uses its volume', async () => {
+    const sim = await deploy(FENCE_AFTER_MS)
+    const backup = job('slow', { placement: withData().placement })
+    sim.up('h1', { ...failingOver(FENCE_AFTER_MS), backup })
+    await sim.until(() => sim.starts.includes('shop/backup/1 h1'))
+    sim.inject('partition', 'h1')
+    await sim.run(12_000)
+    assert.deepEqual([...sim.host('h1').killDeadlines.keys()], ['shop/db/1', 'shop/backup/1'])
   })
 })

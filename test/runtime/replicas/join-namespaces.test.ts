@@ -118,6 +118,11 @@ describe('a replica that joins the namespace of another', () => {
     assert.deepEqual(steps({ app }, [of('vpn'), inside('vpn', 'app')]), ['discard app'])
   })
 
+  test('does not hold up an owner whose stop is urgent', () => {
+    const containers = [of('vpn', { isUrgent: true }), inside('vpn', 'app')]
+    assert.deepEqual(steps({}, containers), ['remove vpn', 'remove app'])
+  })
+
   test('is replaced when a user has removed the container of the owner', () => {
     const containers = [of('vpn', { id: 'second' }), inside('vpn', 'app', exited(0))]
     assert.deepEqual(steps({ vpn, app }, containers), ['create app'])

@@ -54,6 +54,11 @@ const [newOne, newTwo] = ['1', '2'].map((number) =>
 const next = spec({ version: 'bbbbbbbb', replicas: 2 })
 
 describe('the replicas of a service', () => {
+  test('drain when they are no longer assigned, unless their stop is urgent', () => {
+    const { summary } = decide({ spec: spec({ replicas: 0 }) }, [{ ...one, isUrgent: true }, two])
+    assert.deepEqual(summary, ['shop/web/2/aaaaaaaa drain'])
+  })
+
   test('all start at once', () => {
     const { summary } = decide({ spec: spec({ replicas: 2 }) }, [])
     assert.deepEqual(summary, ['shop/web/1/aaaaaaaa run', 'shop/web/2/aaaaaaaa run'])

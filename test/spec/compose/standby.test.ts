@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { FENCE_AFTER_MS } from '../../../src/scheduler/fencing.ts'
 import { toServiceSpec } from '../../../src/spec/compose/service-spec.ts'
 import { createWorkspace } from '../../cli/config/layouts/layout.ts'
 import { IMAGE, loadProject } from './load-project.ts'
@@ -65,6 +66,8 @@ describe('the standby of a volume', () => {
     ['{every: 1m, failover: {after: 5m}}', 5, 'max_loss'],
     ['{every: 1m, failover: {max_loss: 1m}}', 5, 'max_loss must be longer'],
     ['{every: 1m, failover: {max_loss: 5m, after: 119s}}', 5, 'from 2m'],
+    // The deadline of a host in a minority leaves no grace period with less.
+    [`{every: 1m, failover: {max_loss: 5m, after: ${FENCE_AFTER_MS - 1}ms}}`, 5, 'from '],
     ['{every: 1m, hook: {service: web, before: x}}', 2, 'no service with that volume'],
     ['1m', 2, 'mode: global', { keys: 'deploy: {mode: global}' }],
     ['1m', 2, 'serfnode volume convert /', { mount: '"./files:/files"' }],

@@ -119,8 +119,8 @@ export const createDatabaseApp = async (lab: Lab, names: readonly DatabaseName[]
     receiver,
     file,
     deploy: (host: LabHost, additions?: Additions) => up(host, file(additions)),
-    start: async (): Promise<void> => {
-      await app.deploy(lab.host('h1'))
+    start: async (additions?: Additions): Promise<void> => {
+      await app.deploy(lab.host('h1'), additions)
       await joinHosts(lab.host('h1'), hosts.slice(1), ['-v', 'serfnode-host:/var/lib/serfnode'])
       for (const name of names) await app.untilWritten(name)
     },
