@@ -5,6 +5,8 @@ import { symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { createAimAdvice } from '../../src/cli/clusters/aim-advice.ts'
+import { findProjectOptions, findScope } from '../../src/cli/clusters/command-scopes.ts'
+import { ALIASES, COMMANDS } from '../../src/cli/registry.ts'
 import { clusterPath, selectionPath } from '../../src/connect/clusters/config-files.ts'
 import { saveJson } from '../../src/lib/files.ts'
 import { adoptCluster } from '../../src/operations/clusters/add-cluster.ts'
@@ -162,7 +164,18 @@ describe('a file that names its cluster', () => {
   test('is refused on another cluster, an unnamed one, and an engine without any', async (t) => {
     const { command, local, h1 } = await createLaptop(t, fileFor('blog'))
     const assertRefused = async (flags: string, reason: RegExp) => {
-      for (const line of ['up', 'down -v', 'stop web', 'compose ps', 'volume import a b']) {
+      for (const line of [
+        'up',
+        'down -v',
+        'stop web',
+        'compose ps',
+        'volume import a b',
+        'volume rm a --yes',
+        'volume forget a --yes',
+        'volume accept a --yes',
+        'host rm h2 --yes',
+        'forget h2 --yes',
+      ]) {
         const { code, stderr } = await command(flags + line)
         assert.match(
           stderr,
@@ -179,6 +192,40 @@ describe('a file that names its cluster', () => {
     assert.doesNotMatch((await command('compose run -e A=secret web')).stderr, /secret/)
     assert.deepEqual([...local.posts, ...h1.posts], [])
     assert.match((await command('config')).stdout, /cluster: blog/)
+  })
+
+  test('guards every command that changes something, except those for hosts and nodes', async () => {
+    const unguarded: string[] = []
+    for (const [name, load] of Object.entries(COMMANDS)) {
+      if (name in ALIASES) continue
+      const scope = findScope(name, { action: 'put', control: true, address: '10.0.0.1' })
+      if (scope !== 'none' && scope !== 'reads' && !findProjectOptions(name, await load(), {}))
+        unguarded.push(name)
+    }
+    // None of them gives up a project's data. A new command that does must not join this list.
+    const expected = [
+      'host add, host drain, host undrain, host label, host address, host set, host reset',
+      'host takeover, upgrade, leave, rebalance, keys, kv, build, run, deploy, drain, undrain',
+      'rm, gc, event, lead, alerts test, open',
+    ]
+    assert.equal(unguarded.join(', '), expected.join(', '))
+  })
+
+  test('lets the commands for volumes pass on its own cluster', async (t) => {
+    const { command } = await createLaptop(t, fileFor('shop'))
+    for (const verb of ['rm', 'forget', 'accept']) {
+      const { stderr } = await command(`-c shop volume ${verb} a --yes`)
+      assert.match(stderr, /^cluster shop, through h1$/m)
+    }
+  })
+
+  test('takes the name for those commands from COMPOSE_ENV_FILES', async (t) => {
+    const { command, cwd, env } = await createLaptop(t, fileFor('$CLUSTER'))
+    await writeFile(join(cwd, '.env'), 'CLUSTER=blog')
+    await writeFile(join(cwd, 'shop.env'), 'CLUSTER=shop')
+    assert.match((await command('-c shop volume rm a')).stderr, /is for the cluster blog/)
+    Object.assign(env, { COMPOSE_ENV_FILES: 'shop.env' })
+    assert.match((await command('-c shop volume rm a')).stderr, /^cluster shop, through h1$/m)
   })
 
   test('is refused despite a missing variable', async (t) => {

@@ -48,8 +48,8 @@ export const findProjectOptions = (
   command: Command,
   options: Options,
 ): Options | undefined => {
-  // They use the project of the folder, and their `file` is an archive.
-  if (/^volume (export|import)$/.test(name)) return {}
+  // They act on a project's data, and no option names its file: their `file` is an archive.
+  if (/^(volume (export|import|rm|forget|accept)|host rm)$/.test(name)) return {}
   return command.options.some(({ long }) => long === '--project-directory') ? options : undefined
 }
 

@@ -15,7 +15,8 @@ services:
   web:
     image: my_web`,
     notes: [
-      '`config` works anywhere, and so do commands about the whole cluster, such as `ps` and `logs`.',
+      'The file in the current folder also guards `host rm`, and `volume rm`, `forget`, `accept`, `export` and `import`. They have no `-f` or `--env-file`; use `COMPOSE_FILE` or `COMPOSE_ENV_FILES`.',
+      '`config` works anywhere, and so do the other commands about the whole cluster, such as `ps`, `logs` and `leave`.',
       'To use one file for several clusters, put the key into an override file, or take it from a variable. An empty value names no cluster.',
     ],
     guide: ['Teams and CI', 'deploy/teams-and-ci.md'],
