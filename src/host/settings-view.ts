@@ -10,12 +10,14 @@ import { describeFloating, findFloatingClaim } from '../scheduler/ingress/floati
 import { findCertificatesEnd } from '../scheduler/ingress/kept-certificates.ts'
 import { type HostProxy, listProxies } from '../scheduler/ingress/proxies.ts'
 import { readIngressTexts } from '../scheduler/ingress/settings.ts'
+import { readMissingVariablesSetting } from '../scheduler/missing-variables.ts'
 import type { ClusterView } from '../scheduler/view.ts'
 
 export const toSettingsView = (table: Table, view: ClusterView): ApiBody<'HostSettings'> => {
   const ofNodes = readHostSettings(table)
   const proxies = listProxies(table, view).sort((a, b) => (a.name < b.name ? -1 : 1))
   const certificates_until = findCertificatesEnd(table)
+  const missing_variables = readMissingVariablesSetting(table, view.state)
   const floating = describeFloating(table, view)
 
   const toFloatingStatus = ({ host, name, state }: HostProxy): HostSettingsStatus => {
@@ -30,7 +32,11 @@ export const toSettingsView = (table: Table, view: ClusterView): ApiBody<'HostSe
   }
 
   return {
-    settings: { ...ofNodes, ...readIngressTexts(table) },
+    settings: {
+      ...ofNodes,
+      ...readIngressTexts(table),
+      ...(missing_variables && { missing_variables }),
+    },
     hosts: toSettingsStatuses(view, ofNodes),
     ...(certificates_until && { certificates_until }),
     ...(proxies.length > 0 && {

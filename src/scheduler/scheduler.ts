@@ -24,6 +24,7 @@ import { advanceRunLogs } from './jobs/run-log.ts'
 import { withRunOutcomes } from './jobs/run-reports.ts'
 import { createLivenessTracker, type ObservedMember } from './liveness.ts'
 import { findLostEdits } from './lost-edits.ts'
+import { markEarlierCluster } from './missing-variables.ts'
 import { putRecord } from './records/define-record.ts'
 import { hostCodec, noticeCodec, runLogCodec, serviceCodec, volumeCodec } from './records/kinds.ts'
 import { dropObsoleteRunLogs } from './records/retention.ts'
@@ -70,6 +71,7 @@ export const createScheduler = ({ self, table, hasPeer }: SchedulerOptions) => {
   const trackFencing = createFencingTracker()
   const settleTimers = createSettleTimers()
   let lastState = decodeState()
+  markEarlierCluster(table, lastState)
   const trackVolumes = createVolumeTracker(lastState, self)
   const savedClaims = lastState.hosts.get(self)?.claims ?? {}
   let dataUsedAt = lastState.hosts.get(self)?.dataUsedAt ?? {}

@@ -113,7 +113,7 @@ const SettingsStatusesSchema = v.array(
 )
 
 export const HostSettingsSchema = v.strictObject({
-  settings: described(v.record(v.string(), v.string()), 'Those that differ from the default.'),
+  settings: described(v.record(v.string(), v.string()), 'Those that are set.'),
   hosts: SettingsStatusesSchema,
   certificates_until: v.optional(
     described(TimestampSchema, 'When the last stored certificate or back-off ends.'),

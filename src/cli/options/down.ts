@@ -13,6 +13,7 @@ export const downOptions = (): Option[] => [
   ]),
   secondsOption('-t, --timeout <seconds>', 'how long a container may take to stop'),
   option('--remove-orphans', 'also remove one-off containers, and services not in the file'),
+  option('-y, --yes', 'do not ask before deleting the volumes of a named cluster'),
 ]
 
 /** What `--remove-orphans=false` is translated to. */

@@ -8,7 +8,7 @@ import { CommandError } from '../../lib/command-error.ts'
 import { parseReplicaId, toServiceKey } from '../../lib/replica-key.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { PORT_PUBLISHER } from '../../runtime/replicas/rollout.ts'
-import type { ComposeProject } from '../../spec/compose/model.ts'
+import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import { INGRESS_PROJECT } from '../../spec/ingress/system-project.ts'
 import { replicaName, replicaReason } from '../../views/text/replica-labels.ts'
 import type { OperationContext } from '../context.ts'
@@ -86,11 +86,15 @@ export const currentProjectName = async (
   return options.projectName ?? (await findProjectQuietly(options, context))?.name
 }
 
+/** The file of a command that acts on a whole project, unless that is given by its name alone. */
+export const findCurrentFile = async (options: ProjectOptions, context: OperationContext) =>
+  options.projectName && !options.file ? undefined : findProjectQuietly(options, context)
+
 /** The project in this folder, for a command that also works without it. Shows no warning. */
 export const findProjectQuietly = async (
   options: ProjectOptions,
   context: OperationContext,
-): Promise<ComposeProject | undefined> => {
+): Promise<LoadedProject | undefined> => {
   if (context.inNode) return undefined
   const silent = { ...context, err: { ...context.err, line: () => {} } }
   return findProject(options, silent, { skipsEnvFiles: true }).catch(() => undefined)

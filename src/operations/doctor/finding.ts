@@ -10,6 +10,7 @@ type HostCheck =
   | 'clock'
   | 'service-names'
   | 'outside-names'
+  | 'settings'
 
 type PairCheck = 'ports' | 'tunnel' | 'packet-size'
 

@@ -16,7 +16,7 @@ import { removeUnusedFileVolumes } from '../../runtime/files/file-volume.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { listAnchors } from '../../runtime/volumes/anchors/anchor-container.ts'
 import { findHostRemoval } from '../../runtime/volumes/removal-marker.ts'
-import type { ComposeProject } from '../../spec/compose/model.ts'
+import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import { checkUserProject } from '../../spec/service/schema.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import { trackChanges } from '../changes/track-changes.ts'
@@ -27,6 +27,7 @@ import { HOST_NODE } from '../hosts/host-node.ts'
 import { listIdleHostData, removeHost, removeReplicas } from '../hosts/remove-host.ts'
 import { deleteSavedLogs } from '../logs/previous-logs.ts'
 import { listOneOffs, removeOneOffs } from '../one-off/one-offs.ts'
+import { assertSameProject, isDefined } from '../project/same-project.ts'
 import { awaitProxyRemoval } from '../up/ports/await-proxy-removal.ts'
 import { takeLastCopies } from '../volumes/copy-now.ts'
 import { forgetVolumes } from '../volumes/forget-volumes.ts'
@@ -37,6 +38,7 @@ import {
   withRecordedVolumes,
 } from '../volumes/project-volumes.ts'
 import { assertDeletable, describeAbsentHosts } from './absent-hosts.ts'
+import { confirmDeletion } from './confirm-deletion.ts'
 import { needsLastCopy } from './last-copies.ts'
 import { awaitNetworkRemoval, listClusterNetworks } from './project-networks.ts'
 import { type ImageRemoval, removeImages, selectImages } from './remove-images.ts'
@@ -50,12 +52,13 @@ export type DownFlags = {
   rmi?: ImageRemoval
   timeout?: number
   removeOrphans?: boolean
+  yes?: boolean
 }
 
 export type DownTarget = {
   name: string
   /** Absent when the project is given by its name alone. */
-  project?: ComposeProject | undefined
+  project?: LoadedProject | undefined
   /** Which of the project's existing services to remove. Absent: all. */
   select?: ((existing: readonly string[]) => string[]) | undefined
   /** Absent: no volume is deleted. */
@@ -67,21 +70,27 @@ export const downProject = async (
   flags: DownFlags,
   context: OperationContext,
 ): Promise<void> => {
-  const { name, select, volumes } = target
+  const { name, project, select, volumes } = target
   checkUserProject(name)
   const docker = await context.docker()
   const node = await findHostNode(docker)
   const host = node && createHostClient(docker, node.Id, context.signal)
   const survey = () =>
     Promise.all([
-      select &&
-        listExistingServices(docker, host, name).then((all) => selectServices(all, select, flags)),
+      select || project ? listExistingServices(docker, host, name) : undefined,
       listClusterNetworks(name, { docker, host }),
       host?.hosts(),
     ])
   // A stopped node would bring the services back at its next start.
-  const [names, networks, placement] = await (host ? withStartedNode(node, host, survey) : survey())
+  const [{ existing = [], isLeaving = false } = {}, networks, placement] = await (host
+    ? withStartedNode(node, host, survey)
+    : survey())
+  // A command that was killed may have left only orphans, which the hosts are removing.
+  if (!isLeaving) assertSameProject(project, existing)
+  const names = select && selectServices(existing, select, flags)
   if (placement && volumes) assertDeletable(placement, volumes)
+  if (placement && volumes && !flags.yes)
+    await confirmDeletion(volumes, placement, connectEngines(docker, host, placement), context)
   const recordChanges = await trackChanges({ name, host }, context)
   if (host) {
     const progress = createProgress(context.err)
@@ -105,12 +114,16 @@ export const downProject = async (
   if (current && volumes) assertDeletable(current, volumes)
   const engines =
     flags.removeOrphans || flags.volumes || flags.rmi
-      ? [docker, ...connectReachableEngines(host, current)]
+      ? connectEngines(docker, host, current).values()
       : []
   if (host && volumes) await forgetVolumes(host, (volume) => isInVolumeScope(volume, volumes))
   for (const line of current ? describeAbsentHosts(current, volumes) : [])
     context.err.line(printable(line))
-  // Remove containers that no node knows about any more.
+  // Remove containers that no node knows about any more. Orphans that were left alone would look like another app.
+  const orphans = existing.filter(
+    (each) => project && !isDefined(project, each) && (names?.includes(each) ?? true),
+  )
+  if (orphans.length > 0) await removeReplicas(docker, name, orphans)
   await removeReplicas(docker, name, names)
   await recordChanges()
   const scope = volumes && withRecordedVolumes(volumes, current?.volumes)
@@ -130,16 +143,18 @@ export const downProject = async (
   }
 }
 
-/** By the view that was checked, so that a host which is lost since then fails the command. */
-const connectReachableEngines = (
+/** By host id. It takes the view that was checked, so that a host which is lost since then fails the command. */
+const connectEngines = (
+  local: Docker,
   host: HostClient | undefined,
   placement: PlacementView | undefined,
-): Docker[] =>
-  (placement?.hosts ?? []).flatMap((other) =>
-    host && other.id !== placement?.self && isHostReachable(other)
-      ? connectHostEngine(host, other)
-      : [],
-  )
+): Map<string, Docker> => {
+  const engines = new Map([[placement?.self ?? '', local]])
+  for (const other of placement?.hosts ?? [])
+    if (host && !engines.has(other.id) && isHostReachable(other))
+      engines.set(other.id, connectHostEngine(host, other))
+  return engines
+}
 
 /** Resolves to whether an earlier command began to remove the host, which is still unused. */
 const cleanUpWithoutNode = async (
@@ -169,10 +184,10 @@ const listExistingServices = async (
   docker: Docker,
   host: HostClient | undefined,
   project: string,
-): Promise<string[]> => {
+): Promise<{ existing: string[]; isLeaving: boolean }> => {
   // This waits for a node that has just started, which would list no services yet.
   await host?.hosts()
-  const stored = (await host?.services()) ?? []
+  const stored = ((await host?.services()) ?? []).filter((each) => each.project === project)
   const local = (await listReplicas(docker)).map((replica) => ({
     ...replica,
     name: replica.service,
@@ -184,7 +199,8 @@ const listExistingServices = async (
   const existing = [...stored, ...local, ...anchored].filter(
     (service) => service.project === project,
   )
-  return [...new Set(existing.map(({ name }) => name))]
+  const isLeaving = stored.length > 0 && stored.every(({ state }) => state === 'stopping')
+  return { existing: [...new Set(existing.map(({ name }) => name))], isLeaving }
 }
 
 /** The one-off containers that `down` removes from one engine. */

@@ -37,7 +37,9 @@ export const toDownTarget = async (
   const select = (existing: readonly string[]): string[] => {
     const running = existing.map((service) => ({ project: name, name: service }))
     const orphans = findOrphans(project, running)
-    if (orphans.length > 0 && !removeOrphans) warnOfOrphans(orphans, context)
+    // Once only the orphans are left, the file no longer counts as the project's.
+    const remedy = `serfnode down -p ${name} ${orphans.join(' ')}`
+    if (orphans.length > 0 && !removeOrphans) warnOfOrphans(orphans, context, remedy)
     return [
       ...selected.filter((service) => existing.includes(service)),
       ...(removeOrphans ? orphans : []),

@@ -15,6 +15,7 @@ import { assertDeletable } from '../down/absent-hosts.ts'
 import { type DownFlags, type DownTarget, listDoomedOneOffs } from '../down/down-project.ts'
 import { listClusterNetworks } from '../down/project-networks.ts'
 import { selectImages } from '../down/remove-images.ts'
+import { assertSameProject } from '../project/same-project.ts'
 import { selectVolumes, withRecordedVolumes } from '../volumes/project-volumes.ts'
 
 export const planDown = async (
@@ -36,6 +37,7 @@ export const planDown = async (
   ])
   const stored = views.flatMap((view) => (view.project === project ? view.name : []))
   const existing = [...new Set([...stored, ...containers.map(({ service }) => service)])]
+  assertSameProject(target.project, existing)
   const services = select?.(existing) ?? existing
   const isEverything = existing.every((name) => services.includes(name))
   const changes = [

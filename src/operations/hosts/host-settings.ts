@@ -4,8 +4,8 @@ import { requireHost } from '../../connect/nodes/find-host.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { pollUntil } from '../../lib/time.ts'
-import { SETTINGS_CAPABILITY } from '../../spec/service/capabilities.ts'
-import { isIngressSetting } from '../../spec/settings/host-settings.ts'
+import { SETTINGS_CAPABILITY, VARIABLES_CAPABILITY } from '../../spec/service/capabilities.ts'
+import { isIngressSetting, MISSING_VARIABLES } from '../../spec/settings/host-settings.ts'
 import type { OperationContext } from '../context.ts'
 import { watchDefaultBinding } from './address/default-binding.ts'
 import { requireOwnCapability } from './check-capabilities.ts'
@@ -29,6 +29,8 @@ export const applyHostSettings = async (
   const settings = await loadIngressChanges(changes, context.cwd)
   const client = await checkRelease(await startHost(context))
   await checkIngressChanges(client, settings)
+  if (MISSING_VARIABLES in settings)
+    await requireOwnCapability(client, VARIABLES_CAPABILITY, MISSING_VARIABLES)
   await client.post('/v1/settings', { settings })
   const listRebinding = settings['cluster_bind'] === '' ? watchDefaultBinding(client) : undefined
   const read = async (): Promise<SettingsView> => {
@@ -44,6 +46,7 @@ export const applyHostSettings = async (
 
 /** When a setting that no host applies now takes effect. Undefined for the others. */
 export const findLaterEffect = (name: string, { ingress }: SettingsView): string | undefined => {
+  if (name === MISSING_VARIABLES) return 'the next up through a host of Serfnode 1.10 or later'
   if (!isIngressSetting(name)) return undefined
   if (!ingress) return 'the first route'
   if (name === 'acme_directory')

@@ -32,7 +32,11 @@ import { findClusterIdentity } from '../../spec/compose/cluster-name.ts'
 import { INGRESS_PROJECT } from '../../spec/ingress/system-project.ts'
 import { SETTINGS_CAPABILITY } from '../../spec/service/capabilities.ts'
 import { toConvertCommand } from '../../spec/service/folder-conversion.ts'
-import { HOST_SETTING_NAMES, INGRESS_SETTING_NAMES } from '../../spec/settings/host-settings.ts'
+import {
+  HOST_SETTING_NAMES,
+  INGRESS_SETTING_NAMES,
+  MISSING_VARIABLES,
+} from '../../spec/settings/host-settings.ts'
 import type { OperationContext, StreamingContext } from '../context.ts'
 import { discardNode } from '../replace-node/backup-node.ts'
 import { findNamed, listLeftovers } from '../replace-node/leftovers.ts'
@@ -68,6 +72,7 @@ export const listIdleHostData = async (host: HostClient): Promise<string[] | und
   const resets = [...HOST_SETTING_NAMES, ...INGRESS_SETTING_NAMES].flatMap((name) =>
     shared?.settings[name] ? `${name}=` : [],
   )
+  if (shared?.settings[MISSING_VARIABLES] === 'warn') resets.push(`${MISSING_VARIABLES}=`)
   return [
     ...(items.length > 0 ? ['shared values (serfnode kv rm KEY)'] : []),
     // Only its records keep `up` from an outdated folder or volume.

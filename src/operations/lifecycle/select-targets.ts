@@ -4,9 +4,15 @@
 import { connectClusterEngines } from '../../connect/engine/cluster-engines.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
-import { currentProjectName, matchReplicas, requireMatch } from '../containers/replicas.ts'
+import {
+  currentProjectName,
+  findCurrentFile,
+  matchReplicas,
+  requireMatch,
+} from '../containers/replicas.ts'
 import type { OperationContext } from '../context.ts'
 import { type ProjectOptions, resolveProject } from '../project/find-project.ts'
+import { assertSameProject } from '../project/same-project.ts'
 import { createReplicaControl, type ReplicaControl } from './replica-control.ts'
 import type { ReplicaTarget } from './replica-target.ts'
 import { dependsOn, type ServiceLinks } from './service-graph.ts'
@@ -53,6 +59,8 @@ export const selectNamedTargets = async (
       hint: 'start some with: serfnode up',
     })
   }
+  if (names.length === 0)
+    assertSameProject(await findCurrentFile(options, context), servicesOf(targets))
   const isNamed = (target: ReplicaTarget): boolean =>
     matches.some(
       ({ name, found }) =>
@@ -60,6 +68,8 @@ export const selectNamedTargets = async (
     )
   return { control, candidates, targets, isNamed }
 }
+
+const servicesOf = (targets: readonly ReplicaTarget[]) => targets.map(({ service }) => service)
 
 type ComposeSelection = {
   services: readonly string[]
@@ -91,6 +101,7 @@ export const selectComposeTargets = async (
   }
   const isNamed = ({ service }: ReplicaTarget): boolean => services.includes(service)
   const targets = services.length > 0 ? candidates.filter(isNamed) : candidates
+  assertSameProject(project, servicesOf(candidates))
   return { control, candidates, targets, isNamed, name, project }
 }
 

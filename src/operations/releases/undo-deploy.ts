@@ -3,11 +3,13 @@ import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
+import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import { formatAge } from '../../spec/units.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import { formatCommit, formatRelease } from '../../views/text/release-id.ts'
 import type { OperationContext } from '../context.ts'
 import { warnOfAbsentHosts } from '../project/outcome.ts'
+import { assertSameProject } from '../project/same-project.ts'
 import { confirm } from '../streams/confirm.ts'
 import { planUndo, type UndoPlan } from './plan-undo.ts'
 import { describeCaller, keepsDeploys, requireHistory } from './read-releases.ts'
@@ -16,7 +18,11 @@ import { assertImageExists } from './release-image.ts'
 import { formatImage } from './release-names.ts'
 import { awaitRollback, listOldSecrets } from './roll-back-services.ts'
 
-type UndoOptions = { deploy?: string | undefined; yes?: boolean | undefined }
+type UndoOptions = {
+  file?: LoadedProject | undefined
+  deploy?: string | undefined
+  yes?: boolean | undefined
+}
 
 /**
  * Resolves to the services that the deploy updated, once they are ready in their earlier versions.
@@ -24,7 +30,7 @@ type UndoOptions = { deploy?: string | undefined; yes?: boolean | undefined }
  */
 export const undoDeploy = async (
   project: string,
-  { deploy, yes }: UndoOptions,
+  { deploy, yes, file }: UndoOptions,
   host: HostClient,
   context: OperationContext,
 ): Promise<ServiceView[]> => {
@@ -32,6 +38,10 @@ export const undoDeploy = async (
   requireHistory(cluster, 'rolls back only services that you name', keepsDeploys)
   const services = (await host.services()).filter((each) => each.project === project)
   if (services.length === 0) throw new CommandError('not-found', `${project} is not deployed`)
+  assertSameProject(
+    file,
+    services.map(({ name }) => name),
+  )
   const { releases, deploys = [] } = await host.get('/v1/releases', { project })
   const plan = planUndo({ project, deploys, releases, services }, deploy, commandPrefix(context))
   for (const { release } of plan.returns) {

@@ -5,14 +5,14 @@ import type { OperationContext } from '../context.ts'
 
 type PromptContext = Pick<OperationContext, 'stdin' | 'err' | 'signal'>
 
+export const canAsk = ({ stdin, err }: PromptContext): boolean => stdin.isTTY === true && err.isTty
+
 /** Asks a yes/no question on the terminal. Resolves to undefined if there is no terminal. */
 export const confirm = async (
   question: string,
   context: PromptContext,
 ): Promise<boolean | undefined> =>
-  context.stdin.isTTY === true && context.err.isTty
-    ? ((await readAnswer(question, context)) ?? false)
-    : undefined
+  canAsk(context) ? ((await readAnswer(question, context)) ?? false) : undefined
 
 /** Throws CommandError `usage` unless the user agrees to the consequence. `command` lacks only `--yes`. */
 export const requireConsent = async (

@@ -8,6 +8,7 @@ import { toReplicas } from '../containers/replicas.ts'
 import type { OperationContext } from '../context.ts'
 import { type RemovalDeps, removeServices } from '../down/remove-services.ts'
 import { listOneOffs, removeOneOffs } from '../one-off/one-offs.ts'
+import { isDefined } from '../project/same-project.ts'
 import { confirm } from '../streams/confirm.ts'
 import type { UpOptions } from './options.ts'
 
@@ -15,9 +16,8 @@ type NamedService = { project: string; name: string }
 
 /** The names of the project's services among `running` that are in no profile of the file. */
 export const findOrphans = (project: LoadedProject, running: readonly NamedService[]): string[] => {
-  const defined = [...Object.keys(project.services), ...project.source.disabledServices]
   const orphans = running.filter(
-    (service) => service.project === project.name && !defined.includes(service.name),
+    (service) => service.project === project.name && !isDefined(project, service.name),
   )
   return [...new Set(orphans.map(({ name }) => name))]
 }
@@ -34,10 +34,14 @@ export const withOrphanSetting = <Options extends { removeOrphans?: boolean }>(
 export const ignoresOrphans = (project: LoadedProject, { removeOrphans }: UpOptions): boolean =>
   !removeOrphans && isSettingOn(project.source.variables, 'COMPOSE_IGNORE_ORPHANS')
 
-export const warnOfOrphans = (names: readonly string[], { err }: OperationContext): void =>
+export const warnOfOrphans = (
+  names: readonly string[],
+  { err }: OperationContext,
+  remedy = '--remove-orphans',
+): void =>
   warn(
     err,
-    `still running, but no longer in the file: ${names.join(', ')}; if another file has them, add it with -f; to stop and remove them: --remove-orphans`,
+    `still running, but no longer in the file: ${names.join(', ')}; if another file has them, add it with -f; to stop and remove them: ${remedy}`,
   )
 
 const hasExited = ({ State }: ContainerSummary): boolean => State === 'exited' || State === 'dead'

@@ -86,7 +86,12 @@ export const resolveUp = async (
   const missingVariables = isInCluster
     ? await readMissingVariables(project, selected, connecting)
     : []
-  await confirmMissingVariables(missingVariables, options, progress, context)
+  await confirmMissingVariables(
+    missingVariables,
+    options,
+    { connection: connecting, progress },
+    context,
+  )
   const networks = connecting.then(({ host, cluster }) => chooseNetworks(narrowed, cluster, host))
   const converter = networks.then(({ convert }) => convert)
   // The first `up` gets its images while the node starts.

@@ -14,6 +14,7 @@ import {
   type HostSettings,
   isIngressSetting,
   listHostPorts,
+  MISSING_VARIABLES,
 } from '../../spec/settings/host-settings.ts'
 import { GOSSIP_PORT } from '../../spec/settings/peers.ts'
 import { SchedulerError } from '../desired-state.ts'
@@ -23,16 +24,18 @@ import {
   readHostSettings,
   writeHostSettings,
 } from '../host-settings.ts'
-import { updateRecord } from '../records/define-record.ts'
+import { putRecord, updateRecord } from '../records/define-record.ts'
 import { settingCodec } from '../records/kinds.ts'
 import { type ClusterState, listDeployedProjects } from '../state.ts'
 
 /** Resolves to the edit that stores the changes. Throws SchedulerError. */
 export const planSettings = async (
   current: Pick<Table, 'get'>,
-  changes: Readonly<Record<string, string>>,
+  { [MISSING_VARIABLES]: mode, ...changes }: Readonly<Record<string, string>>,
   state: ClusterState,
 ): Promise<(table: Table) => void> => {
+  if (mode && mode !== 'refuse' && mode !== 'warn')
+    throw new SchedulerError('payload', `${MISSING_VARIABLES}: expected refuse or warn`)
   const ofIngress = Object.entries(changes).filter(([name]) => isIngressSetting(name))
   const ofNodes = Object.entries(changes).filter(([name]) => !isIngressSetting(name))
   const nodes = await planHostSettings(
@@ -52,6 +55,7 @@ export const planSettings = async (
   if (problem !== undefined) throw new SchedulerError('payload', problem)
   return (table) => {
     writeHostSettings(table, nodes)
+    if (mode !== undefined) putRecord(table, settingCodec, MISSING_VARIABLES, mode || 'refuse')
     for (const [name, text] of ofIngress) updateRecord(table, settingCodec, name, text || undefined)
   }
 }

@@ -1,6 +1,11 @@
 /** Returns the value of a variable, or undefined if it is unset. */
 export type VariableLookup = (name: string) => string | undefined
 
+export type VariableState = 'filled' | 'empty' | 'unset'
+
+export const toVariableState = (value: string | null | undefined): VariableState =>
+  value ? 'filled' : value === '' ? 'empty' : 'unset'
+
 type InterpolationResult = { text: string } | { problem: string }
 
 type InterpolationOptions = {

@@ -81,6 +81,9 @@ export const DRAINS_CAPABILITY = 'drains'
 /** The host runs the proxy for `x-serfnode.ingress`, and orders certificates. */
 export const INGRESS_CAPABILITY = 'ingress'
 
+/** The host knows the setting `missing_variables`. */
+export const VARIABLES_CAPABILITY = 'missing-variables'
+
 /** The engine label in a host's record with its version of Serfnode. */
 export const VERSION_LABEL = 'io.serfnode.version'
 
@@ -138,6 +141,7 @@ const CAPABILITIES: Readonly<Record<string, Capability>> = {
   [UPGRADE_CAPABILITY]: { feature: 'waiting for an upgrade', isNeededBy: () => false },
   [INGRESS_CAPABILITY]: { feature: 'x-serfnode.ingress', isNeededBy: isSystemSpec },
   [DRAINS_CAPABILITY]: { feature: 'confirming a drain', isNeededBy: () => false },
+  [VARIABLES_CAPABILITY]: { feature: 'missing_variables', isNeededBy: () => false },
   templates: {
     feature: 'x-serfnode.templates',
     isNeededBy: (spec) => spec.templates !== undefined,

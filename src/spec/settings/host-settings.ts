@@ -28,6 +28,9 @@ export const INGRESS_SETTING_NAMES = [
   'trusted_proxies',
 ] as const
 
+/** Also set by `host set`, and read only by `up`: `refuse` or `warn`, where nobody can be asked. */
+export const MISSING_VARIABLES = 'missing_variables'
+
 /** `acme_ca` holds certificates. */
 export const MAX_SETTING_LENGTH = 16_384
 

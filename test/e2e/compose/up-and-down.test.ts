@@ -85,11 +85,13 @@ describe('compose up and down', { skip: noLab() }, () => {
     assert.equal(await host.docker('exec', 'shop-db-1', 'ls', '/rows'), '')
   })
 
-  test('down removes the named services, and orphans only if asked to', async () => {
+  test('down removes the named services, and none that is not in the file', async () => {
     await compose('down', '-t', '0', 'db')
     assert.deepEqual(await names('-a'), ['shop-web-1'])
     await write({ other: idle })
-    await compose('down')
+    const { code, stderr } = await tryCompose('down')
+    assert.match(stderr, /has no service of this file, only web/)
+    assert.equal(code, 1)
     assert.deepEqual(await names('-a'), ['shop-web-1'])
   })
 

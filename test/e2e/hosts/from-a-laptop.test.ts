@@ -86,12 +86,26 @@ describe('a cluster that is run from a laptop', { skip: noLab() }, () => {
     await untilMatch(up.output, /Deploy without HOOK\?/)
     up.type('\n')
     assert.equal(await up.ended, 1)
+    assert.match(
+      await serfnode('up --env-file /dev/null', 1),
+      /HOOK had a value.*nothing was deployed/s,
+    )
     assert.match(await serfnode('up --dry-run'), /shop would not change/)
+  })
+
+  test('down -v lists the volume with its copy, and a no stops nothing', async () => {
+    await eventually(() => serfnode('volume copy db'))
+    const replicas = await replicasOn([h1, h2, h3])
+    const down = await laptop.terminal('serfnode down -v')
+    await untilMatch(down.output, /shop_data on h\d.*shop_data, standby copy on h\d.*\[y\/N\]/s)
+    down.type('\n')
+    assert.equal(await down.ended, 1)
+    assert.deepEqual(await replicasOn([h1, h2, h3]), replicas)
   })
 
   test('a file for another cluster is refused', async () => {
     await edit({ ...shop('one'), 'x-serfnode': { cluster: 'staging' } })
-    for (const line of ['down -v', 'forward db 0:80'])
+    for (const line of ['down -v', 'forward db 0:80', 'volume forget shop_data --yes'])
       assert.match(await serfnode(line, 2), /compose\.yaml:1.*staging/)
   })
 

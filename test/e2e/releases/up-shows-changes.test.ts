@@ -64,6 +64,13 @@ describe('what up shows', { skip: noLab() }, () => {
     assert.equal((await up(SECRETS, '--dry-run')).stdout, 'shop would not change\n')
   })
 
+  test('is a refusal without a terminal, since the cluster is new', async () => {
+    const { code, stderr } = await commandOn(h1, UP, HOME)
+    assert.match(stderr, /nothing was deployed\n.*set TEXT, HOOK in/)
+    assert.equal(code, 1)
+    assert.equal((await up(SECRETS, '--dry-run')).stdout, 'shop would not change\n')
+  })
+
   test('is a row for each service, after a yes to each question', async () => {
     await h1.write(SHOP_FILE, shop(VARIABLE, {}))
     using terminal = await commandOnTerminal(h1, UP, HOME)
@@ -79,6 +86,20 @@ describe('what up shows', { skip: noLab() }, () => {
   test('misses a variable again only when a rollback has brought it back', async () => {
     assert.doesNotMatch((await up({})).stderr, /had a value/)
     await run(h1, 'rollback', 'shop/web')
+    assert.match((await up({ TEXT: '' })).stderr, /TEXT had a value.*deployed web/s)
+  })
+
+  test('is only a warning with missing_variables=warn', async () => {
+    await up(SECRETS)
+    await run(h1, 'host', 'set', 'missing_variables=warn')
     assert.match((await up({})).stderr, /TEXT had a value.*deployed web/s)
+  })
+
+  test('outlasts the down of another app of the same name', async () => {
+    const [file, replicas] = ['/srv/other/shop/compose.yaml', await replicasOn([h1])]
+    await h1.write(file, JSON.stringify({ services: { wiki: serving('wiki') } }))
+    const { code, stderr } = await commandOn(h1, ['down', '-f', file, '-v', '--remove-orphans'])
+    assert.match(stderr, /shop has no service of this file, only web/)
+    assert.deepEqual([code, await replicasOn([h1])], [1, replicas])
   })
 })

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { untilEqual } from '../../support/eventually.ts'
 import { IMAGE } from '../../support/images.ts'
+import { commandOn } from '../../support/lab/command.ts'
 import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import {
@@ -61,6 +62,15 @@ describe('routers of version 1.3.1 after an upgrade', { skip: noLab() }, () => {
       assert.notEqual((await lookUp(host, APP, ['alias.example']))['alias.example'], '192.0.2.1')
     }
     await Promise.all(lab.hosts.map(upgrade))
+  })
+
+  test('belong to a cluster for which doctor recommends missing_variables, until it is set', async () => {
+    const host = lab.host('h1')
+    const advice = async () =>
+      /serfnode (host set \S+)/.exec((await commandOn(host, ['doctor'])).stdout)?.[1]
+    assert.equal(await advice(), 'host set missing_variables=refuse')
+    await run(host, 'host', 'set', 'missing_variables=refuse')
+    assert.equal(await advice(), undefined)
   })
 
   test("are replaced when the host's name server has changed", async () => {

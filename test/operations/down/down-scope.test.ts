@@ -64,7 +64,10 @@ describe('down', () => {
 
   test('names the orphans that it leaves', async (t) => {
     const host = await stockShops(t)
-    assert.match(await host.succeed('compose down'), /no longer in the file: old;/)
+    assert.match(
+      await host.succeed('compose down'),
+      /no longer in the file: old;.* remove them: serfnode down -p shop old$/m,
+    )
     host.env['COMPOSE_REMOVE_ORPHANS'] = '1'
     assert.doesNotMatch(await host.succeed('compose down'), /no longer/)
     host.env['COMPOSE_REMOVE_ORPHANS'] = '0'
@@ -262,6 +265,10 @@ describe('down on a host with a node', () => {
       placement['hosts'] = [hostView('h1', { capabilities: [SETTINGS_CAPABILITY] })]
       answers['/v1/settings'] = { settings: { [HOST_SETTING_NAMES[0]!]: 'on' } }
     },
+    'missing_variables=warn': ({ answers, placement }) => {
+      placement['hosts'] = [hostView('h1', { capabilities: [SETTINGS_CAPABILITY] })]
+      answers['/v1/settings'] = { settings: { missing_variables: 'warn' } }
+    },
   }
   for (const [use, add] of Object.entries(uses)) {
     test(`keeps the node that up has started while it has ${use}`, async (t) => {
@@ -276,6 +283,8 @@ describe('down on a host with a node', () => {
   test('removes that node once it has nothing, and leaves the data of services', async (t) => {
     const host = createStockedHost(t)
     await host.startNode({ [LABEL.byUp]: '1' })
+    host.placement['hosts'] = [hostView('h1', { capabilities: [SETTINGS_CAPABILITY] })]
+    host.answers['/v1/settings'] = { settings: { missing_variables: 'refuse' } }
     await host.leftover('of-db', 'shop/db/1')
     assert.match(await host.succeed('down -p shop'), /removed serfnode-host/)
     assert.deepEqual(

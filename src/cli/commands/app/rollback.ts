@@ -3,6 +3,7 @@ import { CommandError } from '../../../lib/command-error.ts'
 import {
   createServiceResolver,
   currentProjectName,
+  findCurrentFile,
 } from '../../../operations/containers/replicas.ts'
 import { describeServiceState } from '../../../operations/progress/service-state.ts'
 import type { ProjectOptions } from '../../../operations/project/find-project.ts'
@@ -48,7 +49,9 @@ export const rollback = defineCommand<RollbackCommandOptions>({
         })
       }
       const host = await requireHost(context)
-      for (const view of await undoDeploy(project, { deploy, yes }, host, context)) print(view)
+      const file = await findCurrentFile(options, context)
+      for (const view of await undoDeploy(project, { deploy, yes, file }, host, context))
+        print(view)
       return 0
     }
     if (deploy !== undefined)

@@ -11,7 +11,7 @@ export const composeCreate = defineComposeCommand<UpOptions>({
   arguments: [argument('[services...]', 'only these services and their dependencies')],
   options: [
     ...createOptions(),
-    option('-y, --yes', 'do not ask about variables that have lost their values'),
+    option('-y, --yes', 'deploy although variables have lost their values'),
   ],
   flagAliases: { '--y': '--yes' },
   examples: [['serfnode compose create', 'start them later with: serfnode compose start']],

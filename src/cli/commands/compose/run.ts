@@ -37,6 +37,7 @@ export const composeRun = defineComposeCommand<RunCommandOptions>({
     option('-t, --tty', 'allocate a TTY, which is the default on a terminal'),
     option('-T, --no-tty', 'do not allocate a TTY'),
     ...imageOptions(),
+    option('-y, --yes', 'deploy the dependencies although variables have lost their values'),
     option('-q, --quiet', 'do not show progress'),
     option('--remove-orphans', 'remove exited one-off containers, and services not in the file'),
   ],

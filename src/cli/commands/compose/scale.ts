@@ -9,7 +9,10 @@ export const composeScale = defineComposeCommand<{ counts: string[]; deps?: bool
   description:
     'The same as up -d --scale for these services, so the next up returns to the number in the file. The jobs that they depend on do not run again.',
   arguments: [argument('<counts...>', 'SERVICE=NUMBER')],
-  options: [option('--no-deps', 'do not start the dependencies')],
+  options: [
+    option('--no-deps', 'do not start the dependencies'),
+    option('-y, --yes', 'deploy although variables have lost their values'),
+  ],
   examples: [['serfnode compose scale web=3', 'three containers for web']],
   run: async ({ counts, ...flags }, context) => {
     const options = { ...flags, services: counts.map((text) => parseScale(text)[0]), scale: counts }

@@ -1,5 +1,6 @@
 import { requireHost } from '../../../connect/nodes/find-host.ts'
 import { createProgress } from '../../../lib/terminal/progress.ts'
+import { checkSettings } from '../../../operations/doctor/check-settings.ts'
 import { examineCluster } from '../../../operations/doctor/examine-cluster.ts'
 import { isFailed } from '../../../operations/doctor/finding.ts'
 import { formatFindings } from '../../../operations/doctor/format-findings.ts'
@@ -20,8 +21,9 @@ export const doctor = defineCommand<{ json?: boolean }>({
   run: async ({ json }, context) => {
     const { out, err, signal } = context
     const progress = createProgress(err)
-    const observations = await examineCluster([await requireHost(context)], { progress, signal })
-    const findings = judgeCluster(observations)
+    const node = await requireHost(context)
+    const observations = await examineCluster([node], { progress, signal })
+    const findings = [...judgeCluster(observations), ...(await checkSettings(node))]
     const hasFailed = findings.some(isFailed)
     if (json) out.line(JSON.stringify({ ok: !hasFailed, findings }, null, 2))
     else for (const line of formatFindings(findings, out.paint)) out.line(line)

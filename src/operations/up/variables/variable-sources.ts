@@ -2,6 +2,7 @@
 
 import { relative, sep } from 'node:path'
 import type { KeyPath } from '../../../spec/compose/compose-value.ts'
+import { toVariableState, type VariableState } from '../../../spec/compose/interpolate.ts'
 import { type LoadedProject, variablesFor } from '../../../spec/compose/load/open-project.ts'
 import { lookUpIn, type Variables } from '../../../spec/compose/load/project-variables.ts'
 import {
@@ -15,34 +16,33 @@ import {
 import type { ComposeService } from '../../../spec/compose/model.ts'
 import type { VariableNames } from '../../../spec/service/variable-names.ts'
 
-type VariableReference = { name: string; hasValue: boolean; at: SourceLocation }
+type VariableReference = { name: string; state: VariableState; at: SourceLocation }
 
 export type VariableSources = {
   references: readonly VariableReference[]
   envFiles: readonly { path: string; names: readonly string[]; at: SourceLocation }[]
-  /** The variables of the container that have a value, from wherever. */
-  provided: readonly string[]
+  /** The variables of the container, from wherever. */
+  environment?: ComposeService['environment']
 }
 
 /** `file` and `line` are where the Compose file uses it, or names its `env_file`. */
-export type MissingVariable = VariableNames[number] & Omit<SourceLocation, 'column'>
+export type MissingVariable = VariableNames[number] &
+  Omit<SourceLocation, 'column'> & { is_set_empty?: true }
 
 export const findDnsSources = ({ source }: LoadedProject): VariableSources => ({
-  references: [
+  references: withInputs(source, [
     ...listInterpolated(source.nodeAt(['x-serfnode', 'acme_dns'])),
     ...listPassedThrough(
       source.nodeAt(['x-serfnode', 'acme_dns', 'environment']),
       source.variables,
     ),
-  ],
+  ]),
   envFiles: [],
-  provided: [],
 })
 
 export const findAlertSources = ({ source }: LoadedProject): VariableSources => ({
-  references: listInterpolated(source.nodeAt(['x-serfnode', 'alerts'])),
+  references: withInputs(source, listInterpolated(source.nodeAt(['x-serfnode', 'alerts']))),
   envFiles: [],
-  provided: [],
 })
 
 export const findServiceSources = (project: LoadedProject, name: string): VariableSources => {
@@ -61,60 +61,83 @@ export const findServiceSources = (project: LoadedProject, name: string): Variab
     ...listPassedThrough(nodeAt([...path, 'build', 'args']), variables),
     ...envFiles.flatMap(toReferences),
   ]
-  const environment = Object.entries(service.environment ?? {})
   return {
-    references,
+    references: withInputs(project.source, references),
     envFiles,
-    provided: environment.flatMap(([key, value]) => (value ? key : [])),
+    environment: service.environment,
   }
 }
+
+/** Adds the variables from which `.env` makes these. One that an unset variable leaves empty counts as unset. */
+const withInputs = (
+  { variableInputs }: LoadedProject['source'],
+  references: readonly VariableReference[],
+): VariableReference[] =>
+  references.flatMap(({ name, state, at }) => {
+    const variables = new Map([[name, state]])
+    for (const each of variables.keys())
+      for (const input of variableInputs.get(each) ?? [])
+        if (!variables.has(input[0])) variables.set(...input)
+    if (state === 'empty' && [...variables.values()].includes('unset')) variables.set(name, 'unset')
+    return toReferences({ variables, at })
+  })
 
 /** What is stored. A variable that lacks a value anywhere is left out, or each `up` would miss it. */
 export const toVariableNames = ({
   references,
   envFiles,
-  provided,
+  environment,
 }: VariableSources): VariableNames => [
   ...[...new Set(references.map(({ name }) => name))]
     .filter((name) => !findUnset(references, name))
     .map((name) => ({ name })),
   ...envFiles.flatMap(({ path, names }) =>
-    names.flatMap((name) => (provided.includes(name) ? { name, env_file: path } : [])),
+    names.flatMap((name) => (environment?.[name] ? { name, env_file: path } : [])),
   ),
 ]
 
 export const mayMissVariables = ({ references, envFiles }: VariableSources): boolean =>
-  envFiles.length > 0 || references.some(({ hasValue }) => !hasValue)
+  envFiles.length > 0 || references.some(({ state }) => state !== 'filled')
 
 /** A variable or an env file that the Compose file no longer uses is not missed. */
 export const findMissing = (
-  { references, envFiles, provided }: VariableSources,
+  { references, envFiles, environment }: VariableSources,
   deployed: VariableNames = [],
 ): MissingVariable[] =>
   deployed.flatMap(({ name, env_file }) => {
-    if (env_file !== undefined && provided.includes(name)) return []
+    if (env_file !== undefined && environment?.[name]) return []
     const envFile = envFiles.find(({ path }) => path === env_file)
-    const at = (envFile ?? findUnset(references, name))?.at
+    const reference = findUnset(references, name)
+    const at = (envFile ?? reference)?.at
     if (!at) return []
-    return { name, ...(envFile && { env_file }), file: at.file, ...(at.line && { line: at.line }) }
+    const isSetEmpty = envFile ? environment?.[name] === '' : reference?.state === 'empty'
+    const place = { file: at.file, ...(at.line && { line: at.line }) }
+    return {
+      name,
+      ...(envFile && { env_file }),
+      ...place,
+      ...(isSetEmpty && { is_set_empty: true }),
+    }
   })
 
 const findUnset = (
   references: readonly VariableReference[],
   name: string,
-): VariableReference | undefined => references.find((each) => each.name === name && !each.hasValue)
+): VariableReference | undefined =>
+  references.find((each) => each.name === name && each.state !== 'filled')
 
 const listResources = ({
   volumes = [],
   networks,
   secrets = [],
   configs = [],
+  build,
 }: ComposeService): KeyPath[] => [
   ...volumes.flatMap(({ type, source }) =>
     type === 'volume' && source ? [['volumes', source]] : [],
   ),
   ...Object.keys(networks ?? {}).map((name) => ['networks', name]),
-  ...secrets.map(({ source }) => ['secrets', source]),
+  ...[...secrets, ...(build?.secrets ?? [])].map(({ source }) => ['secrets', source]),
   ...configs.map(({ source }) => ['configs', source]),
 ]
 
@@ -122,7 +145,7 @@ const toReferences = ({
   variables,
   at,
 }: Pick<SourceNode, 'variables' | 'at'>): VariableReference[] =>
-  [...(variables ?? [])].map(([name, hasValue]) => ({ name, hasValue, at }))
+  [...(variables ?? [])].map(([name, state]) => ({ name, state, at }))
 
 const listInterpolated = (node: SourceNode | undefined): VariableReference[] => {
   if (!node) return []
@@ -142,6 +165,6 @@ const listPassedThrough = (
     .filter(([name]) => /^[^=]+$/.test(name))
     .map(([name, { keyAt, at }]) => ({
       name,
-      hasValue: Boolean(lookUpIn(variables)(name)),
+      state: toVariableState(lookUpIn(variables)(name)),
       at: keyAt ?? at,
     }))

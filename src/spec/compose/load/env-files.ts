@@ -1,8 +1,20 @@
 import { type EnvLine, parseEnvFile } from '../../container/env-file.ts'
 import type { Diagnostics } from '../../yaml/config-error.ts'
-import { interpolate, type VariableLookup } from '../interpolate.ts'
+import {
+  interpolate,
+  toVariableState,
+  type VariableLookup,
+  type VariableState,
+} from '../interpolate.ts'
 
-type EnvFileOptions = { lookup: VariableLookup; diagnostics: Diagnostics }
+/** By variable: those from which an env file has made its value. */
+export type VariableInputs = Map<string, ReadonlyMap<string, VariableState>>
+
+export type EnvFileOptions = {
+  lookup: VariableLookup
+  diagnostics: Diagnostics
+  inputs?: VariableInputs | undefined
+}
 
 // No message quotes the file: what looks like the name of a variable may be part of a password.
 const UNSET =
@@ -18,15 +30,20 @@ const NO_NAME = 'found no variable name, expected NAME=value'
 export const parseDotEnv = (
   file: string,
   text: string,
-  { lookup, diagnostics }: EnvFileOptions,
+  { lookup, diagnostics, inputs }: EnvFileOptions,
   earlierFiles: ReadonlyMap<string, string> = new Map(),
 ): Map<string, string> => {
+  const seen: Map<string, VariableState>[] = []
   const replace = (raw: string, earlier: readonly EnvLine[], line: number): string => {
     const result = interpolate(raw, {
-      lookup: (name) =>
-        lookup(name) ??
-        earlier.findLast((other) => other.name === name && other.value !== undefined)?.value ??
-        earlierFiles.get(name),
+      lookup: (name) => {
+        const value =
+          lookup(name) ??
+          earlier.findLast((other) => other.name === name && other.value !== undefined)?.value ??
+          earlierFiles.get(name)
+        seen[line] = (seen[line] ?? new Map()).set(name, toVariableState(value))
+        return value
+      },
       onUnset: () => diagnostics.warning({ file, line, message: UNSET }),
     })
     if ('text' in result) return result.text
@@ -35,6 +52,8 @@ export const parseDotEnv = (
   }
   const reporters = { report: diagnostics.problem, warn: diagnostics.warning }
   const lines = parseEnvFile(file, text, { ...reporters, replace })
+  for (const { name, line } of lines)
+    if (lookup(name) === undefined) inputs?.set(name, seen[line] ?? new Map())
   return toVariables(file, lines, { lookup, diagnostics })
 }
 

@@ -109,7 +109,7 @@ const withOwnVariables = (root: SourceNode, variables: Variables): SourceNode =>
   const assignVariable = (item: SourceNode): SourceNode => {
     const value = lookup(textOf(item))
     if (value === undefined) return item
-    const seen = new Map(item.variables).set(textOf(item), value !== '')
+    const seen = new Map(item.variables).set(textOf(item), value ? 'filled' : 'empty')
     return withValue({ ...item, variables: seen }, `${textOf(item)}=${value}`)
   }
   const attachVariable = (resource: SourceNode): SourceNode => {

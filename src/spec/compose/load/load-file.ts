@@ -1,5 +1,5 @@
 import type { KeyPath } from '../compose-value.ts'
-import { interpolate } from '../interpolate.ts'
+import { interpolate, type VariableState } from '../interpolate.ts'
 import type { LoadContext } from './load-context.ts'
 import { type ComposeDocument, parseDocuments } from './parse-documents.ts'
 import { lookUpIn, recordLookups } from './project-variables.ts'
@@ -39,7 +39,7 @@ const createInterpolator = ({ variables, isRaw, diagnostics }: LoadContext) => {
       unset.add(name)
       diagnostics.warning({ ...node.at, message: `${name} is not set; using an empty string` })
     }
-    const seen = new Map<string, boolean>()
+    const seen = new Map<string, VariableState>()
     const lookup = recordLookups(lookUpIn(variables), seen)
     const result = interpolate(node.value, { lookup, onUnset })
     if ('text' in result)

@@ -3,6 +3,7 @@
 
 import { basename, dirname, join, resolve } from 'node:path'
 import type { Diagnostics } from '../../yaml/config-error.ts'
+import type { VariableInputs } from './env-files.ts'
 import type { FileReader } from './file-reader.ts'
 import { isRemoteFile, REMOTE_FILE, resolveFile } from './load-context.ts'
 import { isSettingOn, type Variables, withDotEnv, withEnvFiles } from './project-variables.ts'
@@ -31,6 +32,7 @@ export type ProjectLocation = {
   /** The files that were read in place of `.env`. */
   envFiles: readonly string[]
   variables: Variables
+  variableInputs: VariableInputs
 }
 
 const FILE_NAMES = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml']
@@ -41,7 +43,8 @@ const OVERRIDE_FILE_NAMES = [
   'docker-compose.override.yaml',
 ]
 
-export const locateProject = async (context: LocateContext): Promise<ProjectLocation> => {
+export const locateProject = async (options: LocateContext): Promise<ProjectLocation> => {
+  const context = { ...options, inputs: new Map() }
   const { folder, home, projectDirectory } = context
   const shell = shellVariables(context)
   const envFiles = (context.envFiles ?? splitList(shell['COMPOSE_ENV_FILES'], ',')).map((file) =>
@@ -68,7 +71,7 @@ export const locateProject = async (context: LocateContext): Promise<ProjectLoca
     const message = 'has no effect: container names keep their hyphens'
     context.diagnostics.warning({ file: 'COMPOSE_COMPATIBILITY', message })
   }
-  return { files, directory, envFiles, variables }
+  return { files, directory, envFiles, variables, variableInputs: context.inputs }
 }
 
 const shellVariables = ({ env, folder }: LocateContext): Variables => ({

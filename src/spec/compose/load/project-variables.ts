@@ -1,25 +1,24 @@
 import { join } from 'node:path'
-import type { Diagnostics } from '../../yaml/config-error.ts'
-import type { VariableLookup } from '../interpolate.ts'
-import { parseDotEnv } from './env-files.ts'
+import { toVariableState, type VariableLookup, type VariableState } from '../interpolate.ts'
+import { type EnvFileOptions, parseDotEnv } from './env-files.ts'
 import type { FileReader } from './file-reader.ts'
 
 /** The variables of a project: those of the shell, and below them those of its env files. */
 export type Variables = Readonly<Record<string, string>>
 
-type EnvFileContext = { read: FileReader; diagnostics: Diagnostics }
+type EnvFileContext = Omit<EnvFileOptions, 'lookup'> & { read: FileReader }
 
 export const lookUpIn =
   (variables: Variables): VariableLookup =>
   (name) =>
     Object.hasOwn(variables, name) ? variables[name] : undefined
 
-/** Notes in `seen` whether each variable that is looked up has a value. An empty one has none. */
+/** Notes in `seen` the state of each variable that is looked up. */
 export const recordLookups =
-  (lookup: VariableLookup, seen: Map<string, boolean>): VariableLookup =>
+  (lookup: VariableLookup, seen: Map<string, VariableState>): VariableLookup =>
   (name) => {
     const value = lookup(name)
-    seen.set(name, Boolean(value))
+    seen.set(name, toVariableState(value))
     return value
   }
 
@@ -31,10 +30,10 @@ export const isSettingOn = (variables: Variables, name: string): boolean =>
 export const withEnvFiles = async (
   variables: Variables,
   files: readonly string[],
-  { read, diagnostics }: EnvFileContext,
+  { read, diagnostics, inputs }: EnvFileContext,
 ): Promise<Variables> => {
   const added = new Map<string, string>()
-  const options = { lookup: lookUpIn(variables), diagnostics }
+  const options = { lookup: lookUpIn(variables), diagnostics, inputs }
   for (const file of files) {
     const result = await read(file)
     if (result.type !== 'text') diagnostics.problem({ file, message: result.problem })

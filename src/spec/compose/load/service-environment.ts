@@ -1,5 +1,5 @@
 import type { KeyPath } from '../compose-value.ts'
-import type { VariableLookup } from '../interpolate.ts'
+import type { VariableLookup, VariableState } from '../interpolate.ts'
 import type { ComposeEnvFile, ComposeService } from '../model.ts'
 import { parseDotEnv, parseRawEnv } from './env-files.ts'
 import type { LoadContext } from './load-context.ts'
@@ -10,8 +10,8 @@ export type EnvFileUse = {
   path: string
   /** The variables to which it gives a value. */
   names: readonly string[]
-  /** Those that it takes from elsewhere, and whether each had a value. */
-  variables: ReadonlyMap<string, boolean>
+  /** Those that it takes from elsewhere. */
+  variables: ReadonlyMap<string, VariableState>
 }
 
 type ServiceContext = LoadContext & {
@@ -74,7 +74,7 @@ const readFiles = async (
       continue
     }
     const parse = format === 'raw' ? parseRawEnv : parseDotEnv
-    const seen = new Map<string, boolean>()
+    const seen = new Map<string, VariableState>()
     const options = { lookup: recordLookups(lookup, seen), diagnostics }
     const entries = [...parse(path, result.type === 'text' ? result.text : '', options, values)]
     for (const entry of entries) values.set(...entry)

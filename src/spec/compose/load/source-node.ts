@@ -2,6 +2,7 @@
 // in the result points into the right file.
 
 import type { ComposeValue, KeyPath } from '../compose-value.ts'
+import type { VariableState } from '../interpolate.ts'
 
 export type SourceLocation = { file: string; line?: number; column?: number }
 
@@ -11,8 +12,8 @@ export type SourceNode = {
   readonly at: SourceLocation
   /** Where its key is, if it is an entry of a map. */
   readonly keyAt?: SourceLocation
-  /** The variables that were looked up for it, and whether each had a value. */
-  readonly variables?: ReadonlyMap<string, boolean>
+  /** The variables that were looked up for it. */
+  readonly variables?: ReadonlyMap<string, VariableState>
   readonly value: null | string | number | boolean | SourceNode[] | Map<string, SourceNode>
 }
 

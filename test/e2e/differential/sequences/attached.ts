@@ -61,7 +61,7 @@ export const ATTACHED: Sequence[] = [
         'compose -f stubborn.yaml up',
         'slow-1 exited with code 137, slow-1 | @out, slow-1 | @term',
       ),
-      'compose down --remove-orphans',
+      'compose -f stubborn.yaml down --remove-orphans',
     ],
   },
   {

@@ -14,7 +14,7 @@ import { STOPPING } from './stopping.ts'
 
 const STEPS = [...ATTACHED, ...DETACHED, ...ONE_OFF, ...STOPPING].flatMap(listSteps)
 
-/** Compose has no such flags. */
+/** Compose has no such flags. It has `--yes` only for `up`. */
 const OWN_FLAGS = ['--json', '--take-over']
 
 /** Each as it is written, and in its long form. */
@@ -35,7 +35,11 @@ describe('the sequences that are compared with Docker Compose', () => {
       const global = globalOptions().map(({ long }) => long)
       const own = options.filter(({ long, hidden }) => !(hidden && global.includes(long)))
       const flags = [...own.map(({ long = '' }) => long), ...Object.keys(flagAliases)]
-      const covered = [...(await listUsedFlags(name)), ...OWN_FLAGS]
+      const covered = [
+        ...(await listUsedFlags(name)),
+        ...OWN_FLAGS,
+        ...(name === 'up' ? [] : ['--yes']),
+      ]
       assert.deepEqual(
         flags.filter((flag) => !covered.includes(flag)),
         [],

@@ -67,7 +67,7 @@ export const DETACHED: Sequence[] = [
       'V=2 compose up -d',
       'V=2 compose up -d --build web',
       'V=3 compose run --build --pull never --quiet-build --quiet-pull web true',
-      'compose up -d --no-build --remove-orphans',
+      'V=1 compose up -d --no-build --remove-orphans',
       'compose down --rmi local && docker images --format @{{.Repository}} images-web',
     ],
   },

@@ -23,7 +23,7 @@ import { createSimulation, type Simulation } from '../../../scheduler/simulation
 export const CAPABILITIES = advertisedCapabilities(capabilityLabels())
 export const SECRETS = /PRIVATE KEY|abcdefgh|hunter/
 
-export const actionsOf = (sim: Simulation, id: string) => {
+export const actionsOf = (sim: Simulation, id: string, parts: object = {}) => {
   const simulated = sim.host(id)
   const done = async () => {}
   const host = {
@@ -31,6 +31,7 @@ export const actionsOf = (sim: Simulation, id: string) => {
     step: simulated.step,
     anchorsSettled: done,
     refreshRoutes: done,
+    ...parts,
   }
   const serviceViews = () => toServiceViews(simulated.view!, new Map())
   const awaitHost = async () => ({ host, view: simulated.view })

@@ -1,0 +1,22 @@
+import { type HostClient, withTimeout } from '../../connect/api/host-client.ts'
+import { VARIABLES_CAPABILITY } from '../../spec/service/capabilities.ts'
+import { MISSING_VARIABLES } from '../../spec/settings/host-settings.ts'
+import { hasCapability } from '../hosts/check-capabilities.ts'
+import { type Finding, warning } from './finding.ts'
+import { attempt } from './observe-host.ts'
+
+const TIMEOUT_MS = 20_000
+
+/** Recommends what a new cluster has. Other checks report a node that is too old, or does not answer. */
+export const checkSettings = async (node: HostClient): Promise<Finding[]> => {
+  const client = withTimeout(node, TIMEOUT_MS)
+  const { self, hosts } = await client.hosts()
+  const own = hosts.find((host) => host.id === self && hasCapability(host, VARIABLES_CAPABILITY))
+  const view = own && (await attempt(client.get('/v1/settings'))).value
+  if (!own || !view || view.settings[MISSING_VARIABLES]) return []
+  const verdict = warning(
+    'without a terminal, up deploys a password that has lost its value as an empty one',
+    `to make it fail instead: serfnode host set ${MISSING_VARIABLES}=refuse`,
+  )
+  return [{ check: 'settings', host: { id: own.id, name: own.name }, ...verdict }]
+}
