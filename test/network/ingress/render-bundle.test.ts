@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { describe, it } from 'node:test'
+import { describe, test } from 'node:test'
 import { listRefused, renderProxyBundle } from '../../../src/network/ingress/render-bundle.ts'
 import { fuzz } from '../../support/fuzz.ts'
 import { issue, rsaKey, SETTINGS, toInput, toRoute, USERS } from './inputs.ts'
@@ -8,7 +8,7 @@ describe("the proxy's bundle", () => {
   const pair = issue('shop.test')
   const hash = USERS[0]?.hash ?? ''
 
-  it('takes no text of a record for configuration', () =>
+  test('takes no text of a record for configuration', () =>
     fuzz({ runs: 400, outcomes: ['served', 'refused'] }, (random) => {
       const syntax = [
         '\n',
@@ -59,7 +59,7 @@ describe("the proxy's bundle", () => {
       return listRefused(input).length > 0 ? 'refused' : 'served'
     }))
 
-  it('does not depend on the order of its input', () => {
+  test('does not depend on the order of its input', () => {
     const render = (...names: string[]) =>
       renderProxyBundle(
         toInput({
@@ -70,7 +70,7 @@ describe("the proxy's bundle", () => {
     assert.equal(render('a.test', 'b.test'), render('b.test', 'a.test'))
   })
 
-  it('leaves out and names a certificate that is weak, damaged, or of another key', () => {
+  test('leaves out and names a certificate that is weak, damaged, or of another key', () => {
     for (const bad of [
       issue('shop.test', rsaKey(1024)),
       { ...pair, chain: '' },
@@ -83,7 +83,7 @@ describe("the proxy's bundle", () => {
     }
   })
 
-  it('refuses a hash that would keep the proxy busy', () => {
+  test('refuses a hash that would keep the proxy busy', () => {
     const users = [{ name: 'ann', hash: hash.replace('04', '31') }]
     assert.deepEqual(listRefused(toInput({ routes: [toRoute('shop.test', { users })] })), [
       'a route of shop.test is invalid',

@@ -1,6 +1,6 @@
 // Which rules a route or a setting gets. real-routes.test.ts shows what HAProxy makes of them.
 import assert from 'node:assert/strict'
-import { describe, it } from 'node:test'
+import { describe, test } from 'node:test'
 import type { ProxiedRoute } from '../../../src/network/ingress/check-input.ts'
 import type { ProxyInput } from '../../../src/network/ingress/proxy-input.ts'
 import { renderProxyBundle } from '../../../src/network/ingress/render-bundle.ts'
@@ -36,41 +36,41 @@ describe("a route's rules", () => {
     listSteps(render({ routes: [toRoute(url, more)] }).backend(url.replace('http://', '')))
   const SERVER = 'router 127.0.0.1:80'
 
-  it('are none for a plain route', () => {
+  test('are none for a plain route', () => {
     assert.deepEqual(stepsOf('http://a.test/x'), [SERVER])
     assert.deepEqual(stepsOf('http://a.test', { strip_path: true }), [SERVER])
     assert.equal(render({ routes: [toRoute('a.test')] }).section('userlist'), '')
   })
 
-  it('redirect to HTTPS, check the address, ask for the password, and only then strip the path', () => {
+  test('redirect to HTTPS, check the address, ask for the password, and only then strip the path', () => {
     assert.deepEqual(stepsOf('a.test/x', { users: USERS, allow: [], strip_path: true }), [
       ...['http_auth', 'location https://', 'status 403', 'request auth'],
       ...['replace-path', 'status 400', SERVER],
     ])
   })
 
-  it('admit only its own users and ranges', () => {
+  test('admit only its own users and ranges', () => {
     const routes = [toRoute('a.test', { users: USERS.slice(0, 1), allow: ['10.1.0.0/16'] })]
     const { section, backend } = render({ routes })
     assert.deepEqual(section('userlist').match(/user \w+/g), ['user ann'])
     assert.deepEqual(backend('a.test').match(/-m ip \S+/g), ['-m ip 10.1.0.0/16'])
   })
 
-  it('keep the guard of a stopped service', () => {
+  test('keep the guard of a stopped service', () => {
     assert.deepEqual(stepsOf('http://a.test', { address: undefined, allow: [] }), [
       'status 403',
       'status 503',
     ])
   })
 
-  it('keep the URL of an invalid route from the shorter route', () => {
+  test('keep the URL of an invalid route from the shorter route', () => {
     for (const fault of [{ allow: ['999.0.0.0/8'] }, { address: 'db' }, { port: 0 }]) {
       const { backend } = render({ routes: [toRoute('a.test'), toRoute('a.test/x', fault)] })
       assert.deepEqual(listSteps(backend('a.test/x/y')), ['status 503'])
     }
   })
 
-  it('redirect other names with its scheme, unless they have a route or it has a wildcard', () => {
+  test('redirect other names with its scheme, unless they have a route or it has a wildcard', () => {
     const { backend, read } = render({
       routes: [
         toRoute('http://a.test', { redirect_from: ['old.test', 'b.test'] }),
@@ -102,19 +102,19 @@ describe('a guarded name', () => {
   const isAmbiguous = (url: string): boolean =>
     lookUp('routes.map', url)?.split(':')[1] !== lookUp('loose.map', url.toLowerCase())
 
-  it('is one with a password or a list of addresses, and only then are paths checked', () => {
+  test('is one with a password or a list of addresses, and only then are paths checked', () => {
     assert.deepEqual(read('guarded.list'), ['a.test', 'b.test'])
     assert.match(frontend, /loose\.map/)
     assert.match(render({ routes: [toRoute('a.test', { allow: [] })] }).frontend, /loose\.map/)
     assert.doesNotMatch(render({ routes: [toRoute('a.test')] }).frontend, /loose\.map/)
   })
 
-  it('refuses a guarded path in another case, with a suffix, or behind index.php', () => {
+  test('refuses a guarded path in another case, with a suffix, or behind index.php', () => {
     const paths = '/admin /Admin.json /lan. /index.php/admin/y /index.php/app/x /app/index.php/x'
     for (const path of paths.split(' ')) assert.ok(isAmbiguous(`a.test${path}`), path)
   })
 
-  it('serves similar paths, and those that have a route of their own', () => {
+  test('serves similar paths, and those that have a route of their own', () => {
     const paths = '/Admin/y.json /lands /app.js /index.php/app /admin.css /index.php/lan'
     for (const path of paths.split(' ')) assert.ok(!isAmbiguous(`a.test${path}`), path)
     assert.ok(!isAmbiguous('b.test.open.test'))
@@ -125,7 +125,7 @@ describe("the frontend's rules", () => {
   const frontendWith = (settings: Partial<ProxyInput['settings']>): string =>
     render({ settings: { ...SETTINGS, ...settings } }).frontend
 
-  it('drop the headers that fake an address or a path, and no others', () => {
+  test('drop the headers that fake an address or a path, and no others', () => {
     const rules = [...frontendWith({}).matchAll(/del-header '(.*)' -m reg( unless trusted)?/g)]
     const listPassed = (applied: typeof rules) =>
       Object.keys(ALL_HEADERS).filter((name) => !applied.some(([, regex]) => name.match(regex!)))
@@ -136,7 +136,7 @@ describe("the frontend's rules", () => {
     )
   })
 
-  it("take a visitor's address from a balancer only in the way that is set", () => {
+  test("take a visitor's address from a balancer only in the way that is set", () => {
     const sourcesOf = (via?: 'proxy-protocol' | 'x-forwarded-for') => {
       const rules = frontendWith(via ? { trustedProxies: { via, ranges: ['10.0.0.0/8'] } } : {})
       return [...new Set(rules.match(/trusted_peer src \S+|expect-proxy|fc_rcvd_proxy|hdr_ip/g))]
@@ -147,17 +147,17 @@ describe("the frontend's rules", () => {
     assert.deepEqual(sourcesOf('proxy-protocol'), [trusted, 'expect-proxy', 'fc_rcvd_proxy'])
   })
 
-  it('listen on IPv6 only if that is set', () => {
+  test('listen on IPv6 only if that is set', () => {
     assert.doesNotMatch(frontendWith({}), /bind :::/)
     assert.equal(frontendWith({ hasIpv6: true }).match(/bind :::/g)?.length, 2)
   })
 
-  it('name a port in redirects only if it is not the standard one', () => {
+  test('name a port in redirects only if it is not the standard one', () => {
     const rules = frontendWith({ ports: { http: 80, https: 8443 } })
     assert.deepEqual(rules.match(/\w+_port\) str\S+/g), ['https_port) str(:8443)'])
   })
 
-  it('answer challenges only with an account', () => {
+  test('answer challenges only with an account', () => {
     assert.doesNotMatch(frontendWith({}), /acme-challenge/)
     assert.match(render({ thumbprint: 'abc' }).frontend, /\]\.abc if is_challenge/)
   })
@@ -169,7 +169,7 @@ describe('the list of certificates', () => {
       .read('certificates.list')
       .map((line) => line.replace(/^\S+ /, ''))
 
-  it("keeps a wildcard's certificate from the names that have their own", () => {
+  test("keeps a wildcard's certificate from the names that have their own", () => {
     const pair = issue('a.test')
     const names = ['*.a.test', 'a.test', 'x.a.test', 'x.y.a.test']
     assert.deepEqual(listNames(new Map(names.map((name) => [name, pair]))), [
@@ -178,9 +178,11 @@ describe('the list of certificates', () => {
     ])
   })
 
-  it('notices a new chain for the same key', () => {
+  test('notices a new chain for the same key, and the reverse', () => {
     const pair = issue('a.test')
     assert.deepEqual(listNames(new Map([['a.test', pair]])), ['a.test'])
     assert.deepEqual(listNames(new Map([['a.test', { ...pair, chain: '' }]])), [])
+    assert.deepEqual(listNames(new Map([['a.test', pair]])), ['a.test'])
+    assert.deepEqual(listNames(new Map([['a.test', { ...pair, key: '' }]])), [])
   })
 })

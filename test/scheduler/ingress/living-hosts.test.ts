@@ -69,6 +69,48 @@ test('the holder is known also without its node, and a stranger or another LAN i
   assert.deepEqual(read().holders, [])
 })
 
+test('a host knows its part once it has reported, and the address is held or unusable', () => {
+  const { table } = createSimulation(1).host('h1')
+  const report = (id: string, state: string, other?: string) =>
+    table.put(`floating/${id}`, {
+      address: '10.0.0.50',
+      state,
+      mac: `02:00:00:00:00:0${id[1]}`,
+      other,
+    })
+  const read = () => describeFloating(table, viewOf({}, {}, DOWN))
+  const listKnown = () => read()?.hosts.map(({ isKnown, problem }) => [isKnown, Boolean(problem)])
+  assert.equal(read(), undefined)
+  table.put('setting/floating_address', '10.0.0.50')
+  report('h1', 'holding')
+  assert.deepEqual(listKnown(), [
+    [true, false],
+    [false, false],
+  ])
+  assert.deepEqual(read()?.holders, ['h1'])
+  report('h2', 'standby', '02:00:00:00:00:01')
+  assert.deepEqual(listKnown(), [
+    [true, false],
+    [true, false],
+  ])
+  report('h1', 'reserved')
+  assert.deepEqual(listKnown(), [
+    [true, true],
+    [true, false],
+  ])
+})
+
+test('ingress-changed has the address of each host, and no host that is still syncing', () => {
+  const view = viewOf({}, {}, {})
+  Object.assign(view.state.hosts.get('h3')!, { isSyncing: true })
+  const diff = createIngressDiffer()
+  assert.deepEqual(diff(view, new Map([['h1', '10.0.0.1']]), 'a')?.subjects, [
+    { id: 'h1', host: 'h1', address: '10.0.0.1', labels: {} },
+    { id: 'h2', host: 'h2', labels: {} },
+  ])
+  assert.equal(diff(view, new Map(), 'a'), undefined)
+})
+
 test('ingress-changed lists all serving hosts, again for another audience, and none at the end', () => {
   const diff = createIngressDiffer()
   const addresses = new Map([

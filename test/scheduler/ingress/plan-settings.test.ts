@@ -4,6 +4,7 @@ import { readHostSettings, writeHostSettings } from '../../../src/scheduler/host
 import { planSettings } from '../../../src/scheduler/ingress/plan-settings.ts'
 import { readIngressSettings } from '../../../src/scheduler/ingress/settings.ts'
 import { INVALID_DIRECTORY } from '../../../src/spec/ingress/settings.ts'
+import { PROXY_SERVICE } from '../../../src/spec/ingress/system-project.ts'
 import { spec } from '../../runtime/replicas/fixtures.ts'
 import { createSimulation } from '../simulation.ts'
 
@@ -70,6 +71,23 @@ test('a bad value or a taken port is refused by name, and nothing is stored', as
     }
   }
   assert.deepEqual([readIngressSettings(table), readHostSettings(table)], [DEFAULTS, {}])
+})
+
+test("the proxies' own ports and UDP ports are free for ingress_ports, and a reset is checked too", async () => {
+  const { table, view } = createSimulation(1).host('h1')
+  const publishing = (port: string) => ({
+    spec: spec({ host: { PortBindings: { [port]: [{ HostPort: port.split('/')[0]! }] } } }),
+  })
+  const services = new Map([
+    [PROXY_SERVICE, publishing('8080/tcp')],
+    ['shop/quic', publishing('8443/udp')],
+    ['shop/web', publishing('80/tcp')],
+  ])
+  const plan = (changes: Record<string, string>) =>
+    planSettings(table, changes, { ...view?.state, services } as never)
+  await plan({ ingress_ports: '8080,8443' })
+  await plan({ ingress_ipv6: 'on' })
+  await assert.rejects(plan({ ingress_ports: '' }), /shop\/web publishes port 80/)
 })
 
 test('an invalid stored directory does not mean the public authority', () => {
