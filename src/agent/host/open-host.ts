@@ -4,8 +4,10 @@ import type { HostServices, OpenedHost, ServicesSession } from '../../host/host-
 import { createHostServices } from '../../host/host-services.ts'
 import { openHostIdentity } from '../../host/identity/open-identity.ts'
 import { createQuarantine } from '../../host/identity/quarantine.ts'
+import { describeError } from '../../lib/errors.ts'
 import { monotonicNow } from '../../lib/time.ts'
 import { LABEL } from '../../runtime/labels.ts'
+import { closeManagedRoot, MANAGED_ROOT } from '../../runtime/mounts/managed-root.ts'
 import { readEngineHostId } from '../../runtime/replicas/host-network.ts'
 import { stopHostContainers } from '../../runtime/replicas/stop-host.ts'
 import type { TaskStatus } from '../../spec/task/status.ts'
@@ -96,5 +98,10 @@ const openHost = async (
   }
   const identified = { ...session, node, engine, net: joined.net, cluster, identity, hasPeer }
   const { host, loops } = await openHostScheduling(identified)
-  return { host, loops: [() => joined.routesSet, ...loops] }
+  const closeSentFiles = () =>
+    closeManagedRoot(docker, signal).catch((error: unknown) => {
+      if (!signal.aborted)
+        log.warn({ error: describeError(error) }, `could not close ${MANAGED_ROOT} to other users`)
+    })
+  return { host, loops: [() => joined.routesSet, closeSentFiles, ...loops] }
 }

@@ -22,6 +22,7 @@ export const createOptions = (): Option[] => [
   option('--no-recreate', 'keep existing containers, even if their service has changed'),
   listOption('--scale <service=number>', 'replicas, in place of the number in the file'),
   option('--remove-orphans', 'remove services that are no longer in the file'),
+  option('--allow-new-folders', 'give a service a new folder in place of one with its data'),
 ]
 
 export const upOptions = (): Option[] => [

@@ -120,3 +120,7 @@ export const requireCluster = async (
   if (!cluster) throw unknownClusterError(name)
   return cluster
 }
+
+/** How a command reaches this very host, for advice. */
+export const describeLogin = ({ login = 'USER@ADDRESS', key }: Partial<RememberedHost> = {}) =>
+  `-H ssh://${login}${key ? `, with the key ${key} in your ssh agent` : ''}`

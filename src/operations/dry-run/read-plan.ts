@@ -37,6 +37,8 @@ export type UpPlan = {
   settings?: readonly SettingChange[]
   /** They had a value in the deployed release. */
   missing_variables: readonly MissingVariable[]
+  /** Each says that a container would get other data than it has. Absent if there is none. */
+  mount_warnings?: readonly string[]
 }
 
 /** Stands for the cluster in a dry run on a host without a node. */
@@ -47,7 +49,7 @@ type UpPreview = PostRoutes[`/v1/projects/${string}/preview`]
 /** `images` are those that are yet to be fetched. Also returns the project's services as they are. */
 export const readPlan = async (
   project: LoadedProject,
-  { host, cluster, specs, settings, renewable, takenOver, missingVariables }: ResolvedUp,
+  { host, cluster, specs, settings, renewable, takenOver, ...resolved }: ResolvedUp,
   options: UpOptions,
   images: readonly ImageStep[] = [],
 ): Promise<{ plan: UpPlan; deployed: readonly ServiceView[] }> => {
@@ -86,7 +88,8 @@ export const readPlan = async (
     ...(preview.deployed && {
       settings: findSettingChanges(preview.deployed.settings, nextSettings),
     }),
-    missing_variables: missingVariables,
+    missing_variables: resolved.missingVariables,
+    ...(resolved.mountWarnings.length > 0 && { mount_warnings: resolved.mountWarnings }),
   }
   return { plan, deployed }
 }

@@ -8,33 +8,15 @@ import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
 import { stableHash } from '../../lib/hash.ts'
 import { printable } from '../../lib/terminal/printable.ts'
-import {
-  type ArchiveSource,
-  packHostPath,
-  runWriter,
-  UNPACK,
-} from '../../runtime/mounts/path-helper.ts'
+import { MANAGED_ROOT, MANAGED_ROOT_MOUNTS } from '../../runtime/mounts/managed-root.ts'
+import { type ArchiveSource, packHostPath, runWriter } from '../../runtime/mounts/path-helper.ts'
 import { CONTENT, findStoredCopy } from '../../runtime/mounts/stored-copies.ts'
 import { storeCopy } from '../../runtime/mounts/transfer-copy.ts'
 import { packPath } from '../copy/pack-path.ts'
-import type { MountDeps } from './observe-paths.ts'
-import { MANAGED_ROOT, type MountPlan, notesFolder, type PathFacts } from './path-facts.ts'
+import { COMMIT, STAGE } from './fill-scripts.ts'
+import type { MountDeps } from './mount-deps.ts'
+import { type MountPlan, notesFolder, type PathFacts } from './path-facts.ts'
 import type { FolderStep } from './plan-data-folder.ts'
-
-/** $1: the prefix of the staging folders of this path, $2: the one of this command. */
-const STAGE = `
-trap 'cat >/dev/null' EXIT
-rm -rf "$1".*; mkdir -p "$2"; chmod 700 "$2"
-${UNPACK} -C "$2" || { rm -rf "$2"; exit 1; }`
-
-/** A second helper, since tar may not notice that an archive was cut off. Only empty folders give way. */
-const COMMIT = `
-if [ -n "$3" ]; then
-  sync -f "$3"; mkdir -p "\${4%/*}"
-  [ ! -d "$4" ] || find "$4" -type d -empty -delete
-  mv -T --update=none-fail "$3/${CONTENT}" "$4"; rmdir "$3"
-fi
-mkdir -p "\${1%/*}"; printf '%s\\n' "$2" >"$1.new"; sync -f "$1.new"; mv "$1.new" "$1"; sync "\${1%/*}"`
 
 async function* packLocalPath(path: string): AsyncGenerator<Buffer> {
   yield* packPath(await realpath(path), CONTENT, () => {
@@ -96,7 +78,7 @@ export const applyFolderStep = async (
 ): Promise<void> => {
   const { docker, host } = findEngine(deps, hostId)
   const { signal, err } = deps.context
-  const mounts = { Binds: [`${MANAGED_ROOT}:${MANAGED_ROOT}`] }
+  const mounts = MANAGED_ROOT_MOUNTS
   const prefix = `${notesFolder(facts.project)}/${stableHash(note.path)}`
   const stage = fillFrom ? `${prefix}-incoming.${randomBytes(4).toString('hex')}` : ''
   try {
@@ -109,11 +91,17 @@ export const applyFolderStep = async (
       const input = () => packLocalPath(fillFrom)
       await runWriter(
         docker,
-        { script: STAGE, args: [`${prefix}-incoming`, stage], mounts, input, onBytes },
+        {
+          script: STAGE,
+          args: [MANAGED_ROOT, `${prefix}-incoming`, stage],
+          mounts,
+          input,
+          onBytes,
+        },
         signal,
       )
     }
-    const args = [`${prefix}.json`, JSON.stringify(note), stage, note.source]
+    const args = [MANAGED_ROOT, `${prefix}.json`, JSON.stringify(note), stage, note.source]
     await runWriter(docker, { script: COMMIT, args, mounts }, signal)
   } catch (error) {
     signal.throwIfAborted()

@@ -56,11 +56,10 @@ const listRecorded = (folder: DataFolder, facts: PathFacts) => {
   return [...deployed, ...noted].flatMap(({ path, source, hosts, isDeployed }) => {
     const local = posix.resolve(facts.directory, path ?? '')
     if (path === undefined || !overlaps(local, folder.source)) return []
-    return hosts.map((host) => ({
-      host,
-      isDeployed,
-      source: relocate(folder.source, local, source),
-    }))
+    const found = relocate(folder.source, local, source)
+    // The folder around a project's own has the data of all projects.
+    if (isManaged(source) && !isWithin(found, managedSource(facts.project, '.'))) return []
+    return hosts.map((host) => ({ host, isDeployed, source: found }))
   })
 }
 

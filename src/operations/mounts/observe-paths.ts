@@ -5,32 +5,22 @@ import type { HostEngine } from '../../connect/engine/cluster-engines.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
 import { printable } from '../../lib/terminal/printable.ts'
-import type { Progress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
+import { hasPath } from '../../runtime/mounts/existing-paths.ts'
+import { MANAGED_ROOT } from '../../runtime/mounts/managed-root.ts'
 import { type PathScan, scanPath } from '../../runtime/mounts/probe/scan-path.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import { isProjectFile, listProjectMounts } from '../../spec/compose/project-paths.ts'
 import { PROJECT_FILES_CAPABILITY } from '../../spec/service/capabilities.ts'
-import type { OperationContext } from '../context.ts'
 import { findHostsWithout } from '../hosts/check-capabilities.ts'
-import type { ClusterConnection } from '../images/cluster-images.ts'
 import { isInImage } from '../installed-files.ts'
 import { listDeployedMounts } from './deployed-mounts.ts'
-import { hasPath } from './existing-paths.ts'
 import { type DataFolder, listFolderSources, relocate } from './locate-folder.ts'
+import type { MountDeps } from './mount-deps.ts'
 import { type HostPaths, notesFolder, type PathFacts, type PlacedMount } from './path-facts.ts'
 import { isOwnToEachHost } from './plan-host-path.ts'
 import { listFileSources } from './plan-project-file.ts'
 import { type PathRequests, probeHost } from './probe-host.ts'
-
-export type MountDeps = ClusterConnection & {
-  /** Of the reachable hosts, this one first. */
-  engines: readonly HostEngine[]
-  /** The engine is at a socket of this machine. */
-  isLocalEngine: boolean
-  progress: Progress
-  context: OperationContext
-}
 
 type Subjects = { mounts: readonly PlacedMount[]; folders: readonly DataFolder[] }
 
@@ -74,7 +64,10 @@ export const observePaths = async (
 }
 
 /** A socket may also be forwarded, or mounted into a container that has its own files. */
-const hasProjectFolder = async ({ source }: LoadedProject, { host, isLocalEngine }: MountDeps) =>
+export const hasProjectFolder = async (
+  { source }: LoadedProject,
+  { host, isLocalEngine }: MountDeps,
+) =>
   isLocalEngine &&
   hasPath(
     host.docker,
@@ -135,9 +128,10 @@ const probeHosts = async (
     if (!known) return []
     const requests = new Map(wanted.filter(([path]) => !known.scans.has(path)))
     try {
-      if (notes && (await hasPath(docker, notes))) requests.set(notes, 'read')
+      if (notes && (await hasPath(docker, notes)))
+        requests.set(notes, 'read').set(MANAGED_ROOT, 'scan')
       if (requests.size === 0) return [[hostId, known]]
-      const found = await probeHost(docker, requests, deps.context.signal)
+      const found = await probeHost(docker, requests, deps)
       return [
         [
           hostId,

@@ -1,13 +1,11 @@
 // What is known about a project's mounted paths when `up` decides on them.
 import { posix } from 'node:path'
+import { MANAGED_ROOT } from '../../runtime/mounts/managed-root.ts'
 import { MISSING, type PathScan } from '../../runtime/mounts/probe/scan-path.ts'
 import type { ProjectMount } from '../../spec/compose/project-paths.ts'
 import { isWithin } from '../../spec/container/mount-path.ts'
 import type { MountedPath } from '../../spec/service/mounted-paths.ts'
 import type { MountView } from '../../views/mount-view.ts'
-
-/** Where a host keeps the data folders that were deployed from another machine. */
-export const MANAGED_ROOT = '/srv/serfnode'
 
 /** A host's record of a data folder, which outlasts `down`. `sent` is the hash of what it was filled with. */
 export type FolderNote = { path: string; source: string; sent?: string | undefined }
@@ -47,6 +45,8 @@ export type PlacedMount = ProjectMount & {
 export type MountPlan = {
   mount: PlacedMount
   result: MountedPath
+  /** No host has this data folder yet. */
+  isNew?: boolean
   /** Where `result.copy` is read, unless a host has it already. */
   copyFrom?: { hostId: string } | 'local' | 'empty'
   warning?: string | undefined

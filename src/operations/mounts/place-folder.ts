@@ -1,7 +1,7 @@
 // Asks the scheduler where a service would run, so that its new data folder is created there.
 import { hasApiCode } from '../../connect/api/node-error.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
-import type { MountDeps } from './observe-paths.ts'
+import type { MountDeps } from './mount-deps.ts'
 import { listAbsentHosts, type PathFacts, type PlacedMount, scanHere } from './path-facts.ts'
 
 /** Empty if no host fits at present. From a laptop that is an error, unless the folder is known to be empty. */

@@ -1,5 +1,6 @@
 // Decides which hosts mount a data folder of the project, and on which it is filled first.
 import { EMPTY_FOLDER_HASH } from '../../runtime/mounts/probe/scan-path.ts'
+import { isWithin } from '../../spec/container/mount-path.ts'
 import { type DataFolder, type FolderLocation, relocate } from './locate-folder.ts'
 import {
   type FolderNote,
@@ -61,6 +62,7 @@ export const planDataFolder = (
     return {
       ...plan,
       warning,
+      isNew: location.hosts.length === 0,
       problem: added.length > 0 ? checkFirstContent(mount, facts) : undefined,
     }
   })
@@ -139,7 +141,9 @@ const describeFolder = (
   added: readonly string[],
   facts: PathFacts,
 ): string | undefined => {
-  if (replaces) return `${path} is now ${source}; the data in ${replaces} is no longer mounted`
+  // For a service that is deployed, the comparison of its mounts says the same.
+  if (replaces && !facts.deployed.some((each) => isWithin(each.source, replaces)))
+    return `${path} is now ${source}; the data in ${replaces} is no longer mounted`
   if (added.length > 1)
     return `${nameHosts(facts, added)} each get their own ${path}, and do not see each other's writes`
   const [hostId] = hosts

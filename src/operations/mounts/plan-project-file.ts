@@ -89,9 +89,6 @@ const planFromHost = (
     : 'can be copied only once all hosts run Serfnode 1.6'
   if (!copy || obstacle) return planWithoutCopy(mount, { source, hosts }, obstacle, facts)
   const differing = hosts.filter((id) => (scanOn(facts, id, source).hash ?? copy) !== local.hash)
-  const isEditedFile =
-    scan.type === 'file' &&
-    deployed.some((each) => each.copy && each.copy !== copy && each.hosts.includes(hostId))
   const isPassedOver = local.hasContent && differing.length > 0
   return {
     mount,
@@ -103,9 +100,6 @@ const planFromHost = (
       ...((scan.hasContent || isAway) && { has_content: true }),
     },
     ...(!isAway && { copyFrom: scan.type === 'missing' ? 'empty' : { hostId } }),
-    ...(isEditedFile && {
-      warning: `${path} has changed; if Git or an editor replaced the file, a container that keeps running sees the old one until: serfnode restart ${mount.service}`,
-    }),
     ...(isPassedOver && {
       warning: `your ${path} differs from ${source} on ${nameHosts(facts, differing)}, which is used in its place; update that, or rename it and repeat serfnode up`,
     }),
@@ -152,18 +146,14 @@ const planFromLaptop = (
   const result = { source, path, hosts: [], copy: hashOf(local) }
   const copyFrom = local.type === 'missing' ? 'empty' : 'local'
   if (!result.copy) {
-    const problem = `${path} ${findObstacle(local)}, so it is not sent; put it on ${nameHosts(facts, [facts.self])} yourself as ${source}, where it stays a mount of that host`
+    const problem = `${path} ${findObstacle(local)}, so it is not sent; put it on ${nameHosts(facts, [facts.self])} yourself as ${source}, which needs root; it stays a mount of that host`
     return { mount, result, problem }
   }
   if (!local.hasContent && !deployed.some(({ copy }) => copy === result.copy)) {
     const warning = `${path} ${local.type === 'missing' ? 'does not exist' : 'has no content'}, so an empty folder is mounted`
     return { mount, result, copyFrom, warning }
   }
-  const replaced = deployed.find(({ hosts }) => hosts.length > 0)
-  const warning =
-    replaced &&
-    `${path} is now a copy of yours; ${replaced.source} on ${nameHosts(facts, replaced.hosts)} is no longer mounted`
-  return { mount, result, copyFrom, warning }
+  return { mount, result, copyFrom }
 }
 
 /** The engine would create a missing path as an empty folder. */

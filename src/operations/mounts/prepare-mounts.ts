@@ -1,48 +1,90 @@
 // What `up` does about bind mounts: it looks at the paths on this machine and on the hosts, decides
 // what each replica mounts, and sends what the hosts lack. docs/reference/mounts-and-secrets.md has the rules.
 
-import { toHostEngines } from '../../connect/engine/cluster-engines.ts'
-import { resolveEngineAddress } from '../../connect/engine/connect.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
+import { closeManagedRoot, MANAGED_ROOT } from '../../runtime/mounts/managed-root.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import { isProjectFile, listProjectMounts, locateMount } from '../../spec/compose/project-paths.ts'
 import { PROJECT_FILES_CAPABILITY, selectsHosts } from '../../spec/service/capabilities.ts'
 import { listBindMounts } from '../../spec/service/mounted-paths.ts'
+import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import { ConfigError, type ConfigProblem, formatProblem } from '../../spec/yaml/config-error.ts'
 import { checkProjectSupport } from '../hosts/check-capabilities.ts'
+import { warnOfLinks } from '../project/outside-links.ts'
 import type { Specs } from '../up/adjust-specs.ts'
+import { type ChangeRules, checkChanges, type MountChanges } from './check-changes.ts'
+import { compareMounts } from './compare-mounts.ts'
 import { applyFolderStep, sendCopy } from './deliver-paths.ts'
 import { type DataFolder, groupDataFolders, locateFolder } from './locate-folder.ts'
-import { type MountDeps, observePaths } from './observe-paths.ts'
-import type { MountPlan, PathFacts, PlacedMount } from './path-facts.ts'
+import type { MountDeps } from './mount-deps.ts'
+import { observeHolders } from './observe-holders.ts'
+import { observePaths } from './observe-paths.ts'
+import { type MountPlan, type PathFacts, type PlacedMount, scanOn, unique } from './path-facts.ts'
 import { placeFolder } from './place-folder.ts'
-import { type FolderPlan, listFounders, planDataFolder } from './plan-data-folder.ts'
+import {
+  type FolderPlan,
+  type FolderStep,
+  listFounders,
+  planDataFolder,
+} from './plan-data-folder.ts'
 import { isOwnToEachHost, planHostPath, toUncheckedPath } from './plan-host-path.ts'
 import { planAfterFailedCopy, planProjectFile } from './plan-project-file.ts'
 
-type Means = Omit<MountDeps, 'engines' | 'isLocalEngine'> & { isDryRun: boolean }
+/** A service to deploy. `spec` has the paths of this machine. */
+export type DraftService = { spec: ServiceSpec; imageVolumes: readonly string[] }
 
-/** `specs` are those of the services to deploy, with the paths of this machine. */
+type PathPlans = { plans: MountPlan[]; steps: FolderStep[]; facts?: PathFacts }
+
+/** Sends nothing unless all checks have passed: a folder that was filled would no longer be new. */
 export const prepareMounts = async (
   project: LoadedProject,
+  drafts: Readonly<Record<string, DraftService>>,
+  rules: ChangeRules,
+  deps: MountDeps & { isDryRun: boolean },
+): Promise<{ plans: MountPlan[]; changes: MountChanges }> => {
+  const { context, progress } = deps
+  const specs = Object.fromEntries(Object.entries(drafts).map(([name, { spec }]) => [name, spec]))
+  const [{ plans, steps, facts }, holders] = await Promise.all([
+    planPaths(project, specs, deps),
+    observeHolders(project.name, specs, deps),
+  ])
+  const found = holders.flatMap((holder) => {
+    const own = plans.filter(({ mount }) => mount.service === holder.service)
+    return compareMounts(holder, { ...drafts[holder.service]!, plans: own })
+  })
+  const changes = await checkChanges(project, found, { ...rules, specs }, deps)
+  if (!facts) return { plans, changes }
+  await warnOfLinks(listSentPaths({ plans, steps }, facts), project, deps)
+  if (!deps.isDryRun) {
+    for (const [index, plan] of plans.entries()) plans[index] = await deliverCopy(plan, facts, deps)
+    for (const { docker, hostId = '' } of deps.engines)
+      if (scanOn(facts, hostId, MANAGED_ROOT).isOpen) await closeManagedRoot(docker, context.signal)
+    for (const step of steps) await applyFolderStep(step, facts, deps)
+  }
+  progress.done()
+  for (const warning of locateMessages(project, plans, 'warning'))
+    warn(context.err, printable(formatProblem(warning)))
+  return { plans, changes }
+}
+
+const planPaths = async (
+  project: LoadedProject,
   specs: Specs,
-  means: Means,
-): Promise<MountPlan[]> => {
-  const { host, cluster, context, progress } = means
+  deps: MountDeps,
+): Promise<PathPlans> => {
+  const { cluster, progress, isLocalEngine } = deps
   const mounts = listPlacedMounts(project, specs)
-  const isLocalEngine = (await resolveEngineAddress(context)).type === 'unix'
   const isOnlyMachine = isLocalEngine && cluster.hosts.length === 1
   const needsCheck = (mount: PlacedMount): boolean =>
     mount.path !== undefined || !(isOwnToEachHost(mount) || (isOnlyMachine && !mount.selectsHosts))
   // A dry run starts no node, and so may have no host.
   if (cluster.hosts.length === 0 || !mounts.some(needsCheck))
-    return mounts.map((mount) => ({ mount, result: toUncheckedPath(mount) }))
+    return { plans: mounts.map((mount) => ({ mount, result: toUncheckedPath(mount) })), steps: [] }
 
   if (progress.rewrites) progress.update('checking the mounted paths')
-  const deps = { ...means, isLocalEngine, engines: toHostEngines(host, cluster) }
   const folders = groupDataFolders(mounts, listProjectMounts(project))
   const facts = await observePaths(project, { mounts, folders }, deps)
   const data = await Promise.all(folders.map((folder) => planFolder(folder, specs, facts, deps)))
@@ -55,15 +97,18 @@ export const prepareMounts = async (
   if (problems.length > 0) throw new ConfigError(problems)
   const isUsed = plans.some(({ result }) => result.copy)
   checkProjectSupport({ capability: PROJECT_FILES_CAPABILITY, isUsed }, cluster, project.name)
-  if (!means.isDryRun) {
-    for (const [index, plan] of plans.entries()) plans[index] = await deliverCopy(plan, facts, deps)
-    for (const step of data.flatMap(({ steps }) => steps)) await applyFolderStep(step, facts, deps)
-  }
-  progress.done()
-  for (const warning of locateMessages(project, plans, 'warning'))
-    warn(context.err, printable(formatProblem(warning)))
-  return plans
+  return { plans, steps: data.flatMap(({ steps }) => steps), facts }
 }
+
+/** The paths beside the Compose file whose content leaves this machine: new copies, and new folders. */
+const listSentPaths = ({ plans, steps }: PathPlans, facts: PathFacts): string[] =>
+  unique([
+    ...plans
+      .filter(({ copyFrom }) => copyFrom === 'local' || (copyFrom && facts.isOnHost))
+      .filter(({ result }) => !facts.deployed.some(({ copy }) => copy === result.copy))
+      .map(({ mount }) => mount.source),
+    ...steps.flatMap(({ fillFrom }) => fillFrom ?? []),
+  ])
 
 /** Without the mounts that `run --volume` has replaced. */
 export const listPlacedMounts = (project: LoadedProject, specs: Specs): PlacedMount[] =>

@@ -4,11 +4,17 @@ import * as v from 'valibot'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { deadlineSignal } from '../../lib/time.ts'
 import { runAttachedHelper } from '../../runtime/attached-helper.ts'
+import {
+  createsMissingPaths,
+  isMissingPath,
+  listExistingPaths,
+  toMount,
+} from '../../runtime/mounts/existing-paths.ts'
 import { findHelperImage, PATH_HELPER } from '../../runtime/mounts/path-helper.ts'
 import { MISSING, type PathScan } from '../../runtime/mounts/probe/scan-path.ts'
 import { ContentHashSchema } from '../../spec/service/mounted-paths.ts'
 import { readInstalledProgram } from '../installed-files.ts'
-import { createsMissingPaths, isMissingPath, listExistingPaths, toMount } from './existing-paths.ts'
+import type { MountDeps } from './mount-deps.ts'
 import type { FolderNote, HostPaths } from './path-facts.ts'
 
 /** By path. `read` is for a folder of notes. */
@@ -25,8 +31,19 @@ const ScanSchema = v.object({
   bytes: v.optional(v.number()),
   isTooLarge: v.optional(v.boolean()),
   hasSpecialFile: v.optional(v.boolean()),
+  isOpen: v.optional(v.boolean()),
   error: v.optional(v.string()),
 })
+
+const MountTableSchema = v.record(v.string(), v.string())
+
+/** Both in the form of `parseMountTable`. */
+type MountFacts = {
+  /** By process id. */
+  mountTables: ReadonlyMap<number, Readonly<Record<string, string>>>
+  /** By path: what a container would mount now. Absent for a missing one. */
+  origins: ReadonlyMap<string, string | undefined>
+}
 
 const NotesSchema = v.array(
   v.pipe(
@@ -44,30 +61,38 @@ const NotesSchema = v.array(
 export const probeHost = async (
   docker: Docker,
   requests: PathRequests,
-  signal: AbortSignal,
-): Promise<HostPaths> => {
+  { context: { signal }, probeProgram }: Pick<MountDeps, 'context' | 'probeProgram'>,
+  pids: readonly number[] = [],
+): Promise<HostPaths & MountFacts> => {
   const [image, program] = await Promise.all([
     findHelperImage(docker),
-    readInstalledProgram(PROGRAM_FILE),
+    probeProgram ?? readInstalledProgram(PROGRAM_FILE),
   ])
-  const run = async (paths: readonly string[]): Promise<Map<string, unknown>> => {
-    if (paths.length === 0) return new Map()
+  const run = async (paths: readonly string[]) => {
     const Mounts = paths.map(toMount)
-    const args = Mounts.map(({ Source = '', Target }) => `${requests.get(Source)}:${Target}`)
+    const args = [
+      ...Mounts.map(({ Source = '', Target }) => `${requests.get(Source)}:${Target}`),
+      ...(pids.length > 0 ? ['self', ...pids].map((pid) => `mounts:${pid}`) : []),
+    ]
     const helper = {
       purpose: PATH_HELPER,
       image,
       command: ['node', '-e', program, ...args],
-      host: { Mounts, CapAdd: ['DAC_OVERRIDE'] },
+      host: { Mounts, CapAdd: ['DAC_OVERRIDE'], ...(pids.length > 0 && { PidMode: 'host' }) },
     }
-    const lines = (
-      await runAttachedHelper(docker, helper, deadlineSignal(PROBE_TIMEOUT_MS, signal))
-    ).split('\n')
-    return new Map(paths.map((path, index) => [path, JSON.parse(lines[index] ?? '')]))
+    const deadline = deadlineSignal(PROBE_TIMEOUT_MS, signal)
+    const lines = args[0] ? (await runAttachedHelper(docker, helper, deadline)).split('\n') : []
+    const values = args.map((_, index): unknown => JSON.parse(lines[index] ?? ''))
+    const [own, ...tables] = v.parse(v.array(MountTableSchema), values.slice(paths.length))
+    return {
+      answers: new Map(paths.map((path, index) => [path, values[index]])),
+      mountTables: new Map(pids.map((pid, index) => [pid, tables[index] ?? {}])),
+      origins: new Map(Mounts.map(({ Source = '', Target }) => [Source, own?.[Target]])),
+    }
   }
   const all = [...requests.keys()]
   const runOnExisting = async () => run(await listExistingPaths(docker, all))
-  const answers = (await createsMissingPaths(docker))
+  const { answers, ...mounts } = (await createsMissingPaths(docker))
     ? await runOnExisting()
     : await run(all).catch((error: unknown) =>
         isMissingPath(error) ? runOnExisting() : Promise.reject(error),
@@ -77,7 +102,7 @@ export const probeHost = async (
     if (action !== 'read') scans.set(path, v.parse(ScanSchema, answers.get(path) ?? MISSING))
     else notes.push(...parseNotes(path, answers.get(path) ?? []))
   }
-  return { scans, notes }
+  return { scans, notes, ...mounts }
 }
 
 const parseNotes = (folder: string, texts: unknown): FolderNote[] => {

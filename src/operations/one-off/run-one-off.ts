@@ -74,9 +74,8 @@ export const runOneOff = async (
     node,
     asWritten: project,
   }
-  const spec = (await buildServiceSpecs(overridden.project, [service], options, convert, deps))[
-    service
-  ]!
+  const { specs } = await buildServiceSpecs(overridden.project, [service], options, convert, deps)
+  const spec = specs[service]!
   progress.done()
   if (spec.templates || spec.uses_api)
     warn(err, 'a one-off container gets no templates and no API token from x-serfnode')

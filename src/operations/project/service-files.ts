@@ -35,7 +35,8 @@ export const readServiceFiles = (
   project: ComposeProject,
   service: string,
   variables: VariablesFor,
-): Promise<ReplicaFile[]> => readEntries(listEntries(project, service), variables)
+  onRead?: (path: string) => void,
+): Promise<ReplicaFile[]> => readEntries(listEntries(project, service), variables, onRead)
 
 /** Only those with a `file`, which are the ones that Compose keeps up to date. */
 export const readFilesFromDisk = (
@@ -92,10 +93,14 @@ const listEntries = (project: ComposeProject, service: string): FileEntry[] =>
 const readEntries = async (
   entries: readonly FileEntry[],
   variables: VariablesFor,
+  onRead?: (path: string) => void,
 ): Promise<ReplicaFile[]> => {
-  const files = entries.map(async (entry) =>
-    (await readSource(entry, variables)).map((file) => toReplicaFile(entry, file)),
-  )
+  const files = entries.map(async (entry) => {
+    const { file } = entry.definition
+    const read = await readSource(entry, variables)
+    if (file) for (const { name } of read) onRead?.(join(file, name))
+    return read.map((each) => toReplicaFile(entry, each))
+  })
   return (await Promise.all(files)).flat()
 }
 

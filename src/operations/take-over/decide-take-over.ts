@@ -43,17 +43,24 @@ export const decideTakeOver = async (
   return containers.filter((each) => !isOneOff(each))
 }
 
-/** A stopped container of a service that Serfnode has deployed is only left over. */
+/** Asks the node only if Compose has containers of the project. */
 const belongsToCompose = async (
-  { name, services }: LoadedProject,
+  project: LoadedProject,
   all: readonly ContainerSummary[],
   context: OperationContext,
-): Promise<boolean> => {
-  const containers = findComposeContainers(all, name, Object.keys(services))
-  if (containers.length === 0) return false
-  const deployed = await listDeployedServices(name, context)
-  return containers.some((each) => isAttached(each) || !deployed.includes(serviceOf(each)))
-}
+): Promise<boolean> =>
+  hasComposeProject(project, all, []) &&
+  hasComposeProject(project, all, await listDeployedServices(project.name, context))
+
+/** A stopped container of a service that Serfnode has deployed is only left over. */
+export const hasComposeProject = (
+  { name, services }: LoadedProject,
+  all: readonly ContainerSummary[],
+  deployed: readonly string[],
+): boolean =>
+  findComposeContainers(all, name, Object.keys(services)).some(
+    (each) => isAttached(each) || !deployed.includes(serviceOf(each)),
+  )
 
 /** The project's networks are replaced, so nothing of Compose can go on running. */
 const assertNoneLeftBehind = (

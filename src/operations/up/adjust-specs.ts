@@ -14,16 +14,17 @@ export const isForced = (name: string, options: UpOptions): boolean => {
   return Boolean(isNamed ? forceRecreate || renewAnonVolumes : alwaysRecreateDeps)
 }
 
-/** `nonce` makes the version of a forced recreation a new one. */
+/** `nonce` makes the version of a forced recreation a new one. The `outdated` services are forced too. */
 export const adjustSpec = (
   name: string,
   spec: ServiceSpec,
   options: UpOptions,
   nonce: string,
+  outdated: readonly string[] = [],
 ): ServiceSpec => ({
   ...spec,
   replicas: replicaCount(name, spec, options),
-  ...(isForced(name, options) && {
+  ...((isForced(name, options) || outdated.includes(name)) && {
     version: stableHash([spec.version, nonce]),
     config_hash: spec.version,
   }),

@@ -1,6 +1,6 @@
 // The checks of volumes that exist before `up`. The host that takes the command may not be the one that has them.
 
-import { type RememberedHost, requireCluster } from '../../connect/clusters/cluster-store.ts'
+import { describeLogin, requireCluster } from '../../connect/clusters/cluster-store.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { ComposeProject } from '../../spec/compose/model.ts'
@@ -60,9 +60,6 @@ export const checkDuplicateVolumes = async (
   })
   throwIfAny(project, findings)
 }
-
-const describeLogin = ({ login = 'USER@ADDRESS', key }: Partial<RememberedHost> = {}): string =>
-  `-H ssh://${login}${key ? `, with the key ${key} in your ssh agent` : ''}`
 
 /** The volumes that decide where their services run. A global service has one on each host. */
 const listPlacedVolumes = ({ volumes = {}, services }: ComposeProject) =>

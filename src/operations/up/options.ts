@@ -27,6 +27,8 @@ export type UpOptions = ProjectOptions &
     dryRun?: boolean
     /** Agrees to deploy without variables that had a value. */
     yes?: boolean
+    /** Agrees that a service gets a new folder in place of one with its data. */
+    allowNewFolders?: boolean
     removeOrphans?: boolean
     /** Whether to offer the removal of orphans on a terminal. */
     asksAboutOrphans?: boolean

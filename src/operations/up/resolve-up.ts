@@ -14,6 +14,7 @@ import { checkCapabilities } from '../hosts/check-capabilities.ts'
 import { type ClusterConnection, mayBeInCluster } from '../images/cluster-images.ts'
 import type { ImageSupplier } from '../images/project-images.ts'
 import { decideTakeOver } from '../take-over/decide-take-over.ts'
+import { checkOtherHosts } from '../take-over/other-hosts.ts'
 import { adjustSpec, isForced, type Specs, withoutIdleDependencies } from './adjust-specs.ts'
 import { warnOfChangedVolumes } from './changed-volumes.ts'
 import { findSelectionConflicts, narrowProject } from './check-selection.ts'
@@ -49,6 +50,7 @@ export type ResolvedUp = ClusterConnection & {
   specs: Specs
   settings: Partial<ProjectSettings>
   missingVariables: readonly MissingVariable[]
+  mountWarnings: readonly string[]
   /** For further services of the project. */
   convert: SpecConverter
   /** Those to which `--renew-anon-volumes` applies, if it is given. */
@@ -76,10 +78,13 @@ export const resolveUp = async (
   const containers = await docker.listContainers({ all: true })
   const takenOver = await decideTakeOver(project, selected, containers, options, context)
   const isInCluster = await mayBeInCluster(docker, containers, context.env)
+  const search = { project, isHere: takenOver !== undefined, options }
+  if (!isInCluster) await checkOtherHosts(search, undefined, context)
   if (!isInCluster) await checkExternalVolumes(docker, narrowed)
   await checkNetworksWithoutNode(docker, narrowed, context.env)
   await warnOfChangedVolumes(docker, narrowed, context.err)
   const connecting = means.connect(docker, containers)
+  if (isInCluster) await checkOtherHosts(search, connecting, context)
   if (isInCluster) await checkExternalVolumes(docker, narrowed, connecting)
   await checkDuplicateVolumes(narrowed, connecting, context)
   // Before any build or pull, which would move an image's name even if the user then declines.
@@ -97,12 +102,16 @@ export const resolveUp = async (
   // The first `up` gets its images while the node starts.
   const connection = isInCluster ? connecting : undefined
   const imageDeps = { docker, progress, context, connection, supplier, node: connecting }
-  const [{ host, cluster }, { warnings }, convert, built] = await Promise.all([
-    connecting,
-    networks,
-    converter,
-    buildServiceSpecs(project, selected, options, converter, imageDeps),
-  ])
+  const [{ host, cluster }, { warnings }, convert, { specs: built, mountChanges }] =
+    await Promise.all([
+      connecting,
+      networks,
+      converter,
+      buildServiceSpecs(project, selected, options, converter, {
+        ...imageDeps,
+        isTakeOver: search.isHere,
+      }),
+    ])
   const warnOf = (lines: readonly string[]): void => {
     if (lines.length > 0) progress.done()
     for (const line of lines) warn(context.err, printable(line))
@@ -111,6 +120,7 @@ export const resolveUp = async (
   const specs = await applyFlags(
     project,
     await selectJobs(project.name, built, options, host),
+    mountChanges.outdated,
     options,
     host,
   )
@@ -136,6 +146,7 @@ export const resolveUp = async (
     specs,
     settings: { ...settings, ...(ingress && { ingress }) },
     missingVariables,
+    mountWarnings: mountChanges.warnings,
     convert,
     containers,
     takenOver,
@@ -162,6 +173,7 @@ const selectJobs = async (
 const applyFlags = async (
   project: LoadedProject,
   built: Specs,
+  outdated: readonly string[],
   options: UpOptions,
   host: HostClient,
 ): Promise<Specs> => {
@@ -170,7 +182,7 @@ const applyFlags = async (
     Object.entries(built).map(([name, spec]) => [
       name,
       withVariableNames(
-        withCapabilityConstraints(adjustSpec(name, spec, options, nonce)),
+        withCapabilityConstraints(adjustSpec(name, spec, options, nonce, outdated)),
         findServiceSources(project, name),
       ),
     ]),

@@ -1,6 +1,7 @@
+import { toHostEngines } from '../../connect/engine/cluster-engines.ts'
+import { resolveEngineAddress } from '../../connect/engine/connect.ts'
 import type { ServiceInputs } from '../../spec/compose/assemble-spec.ts'
 import { type LoadedProject, variablesFor } from '../../spec/compose/load/open-project.ts'
-import { hostBinds } from '../../spec/compose/placement.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import { applyClientConfig } from '../images/client-config.ts'
 import type { ClusterConnection } from '../images/cluster-images.ts'
@@ -10,6 +11,8 @@ import {
   prepareProjectImages,
 } from '../images/project-images.ts'
 import { withPaths, withSources } from '../mounts/apply-plans.ts'
+import type { ChangeRules, MountChanges } from '../mounts/check-changes.ts'
+import { warnOfLinks } from '../project/outside-links.ts'
 import { checkTotalFileSize, readServiceFiles } from '../project/service-files.ts'
 import { checkImageMounts, withLocalResources } from './local-resources.ts'
 import { checkExtensions, readTemplates } from './project-code.ts'
@@ -19,24 +22,27 @@ type SpecDeps = ProjectImageDeps & {
   node: ClusterConnection | Promise<ClusterConnection>
   /** The project without the overrides of `compose run`. */
   asWritten?: LoadedProject
+  isTakeOver?: boolean
 }
 
 /** Gets the images of the named services while `converter` is chosen, prepares their mounts, and converts them. */
 export const buildServiceSpecs = async (
   loaded: LoadedProject,
   names: readonly string[],
-  options: ProjectImageOptions,
+  options: ProjectImageOptions & Pick<ChangeRules, 'allowNewFolders' | 'recreate'>,
   converter: SpecConverter | Promise<SpecConverter>,
   deps: SpecDeps,
-): Promise<Record<string, ServiceSpec>> => {
+): Promise<{ specs: Record<string, ServiceSpec>; mountChanges: MountChanges }> => {
   await checkImageMounts(loaded, names, deps.docker)
   const configured = await applyClientConfig(loaded, deps.context)
   const images = await prepareProjectImages(configured, names, options, deps)
   const project = await withLocalResources(configured, names, deps.docker)
   const convert = await converter
+  const readPaths = new Set<string>()
   const drafts = await Promise.all(
     names.map(async (name) => {
-      const files = await readServiceFiles(project, name, (label) => variablesFor(loaded, label))
+      const variables = (label: string) => variablesFor(loaded, label)
+      const files = await readServiceFiles(project, name, variables, (path) => readPaths.add(path))
       const templates = await readTemplates(loaded, name)
       const serviceImages = images.get(name)
       if (!serviceImages) throw new Error(`no image for ${name}`)
@@ -48,18 +54,28 @@ export const buildServiceSpecs = async (
   )
   checkTotalFileSize(drafts.map(({ spec }) => spec))
   const specs = Object.fromEntries(drafts.map(({ name, spec }) => [name, spec]))
-  if (names.every((name) => hostBinds(loaded.services[name] ?? {}).length === 0)) return specs
+  await warnOfLinks([...readPaths], loaded, deps)
 
   const { prepareMounts } = await import('../mounts/prepare-mounts.ts')
-  const means = { ...deps, ...(await deps.node), isDryRun: deps.supplier !== undefined }
-  const plans = await prepareMounts(deps.asWritten ?? loaded, specs, means)
+  const { host, cluster } = await deps.node
+  const isLocalEngine = (await resolveEngineAddress(deps.context)).type === 'unix'
+  const engines = toHostEngines(host, cluster)
+  const { asWritten, isTakeOver = false } = deps
+  const { plans, changes } = await prepareMounts(
+    asWritten ?? loaded,
+    Object.fromEntries(
+      drafts.map(({ name, spec, inputs }) => [name, { spec, imageVolumes: inputs.image.volumes }]),
+    ),
+    { ...options, isTakeOver, isOneOff: asWritten !== undefined },
+    { ...deps, host, cluster, engines, isLocalEngine, isDryRun: deps.supplier !== undefined },
+  )
   for (const { name, inputs } of drafts) {
     const own = plans.filter(({ mount }) => mount.service === name)
     if (own.length === 0) continue
     const services = { ...project.services, [name]: withSources(project.services[name] ?? {}, own) }
     specs[name] = withPaths(convert({ ...project, services }, name, inputs), own)
   }
-  return specs
+  return { specs, mountChanges: changes }
 }
 
 export type SpecConverter = (

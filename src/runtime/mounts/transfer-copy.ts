@@ -9,7 +9,7 @@ import { type ArchiveSource, packHostPath, runWriter, UNPACK } from './path-help
 import { CONTENT, copyMarkerName, copyVolumeName } from './stored-copies.ts'
 
 /** The hash finds an archive that was cut off, and files that changed while they were read. */
-const STORE = `
+export const STORE = `
 cd /copy; exec 9>lock; flock 9
 trap 'rm -rf incoming; cat >/dev/null' EXIT
 rm -rf incoming; mkdir incoming

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
+import { composeLabels } from '../../operations/take-over/compose-labels.ts'
 import { untilEqual } from '../../support/eventually.ts'
 import { IMAGE } from '../../support/images.ts'
 import { commandOn } from '../../support/lab/command.ts'
@@ -73,6 +74,23 @@ describe('mounted files and folders, deployed over ssh', { skip: noLab() }, () =
     )
   })
 
+  test('only root gets at what was sent, also on a host where the folder was open', async () => {
+    const read = ['setpriv', '--reuid', '65534', '--clear-groups', 'cat', `${DATA}/row`]
+    const canRead = async () => (await h1.tryExec(read)).code === 0
+    assert.equal(await canRead(), false)
+    const open = async () => {
+      await shell(h1, 'chmod 755 /srv/serfnode')
+      assert.equal(await canRead(), true)
+    }
+    await open()
+    await command(h1, MINE, 'up')
+    assert.equal(await canRead(), false)
+    await open()
+    await h1.docker('restart', 'serfnode-host')
+    await untilEqual(canRead, false)
+    await command(h1, MINE, 'up')
+  })
+
   test("a colleague's checkout, deployed through another host, sends and replaces nothing", async () => {
     await h1.docker('exec', 'shop-db-1', 'sh', '-c', 'echo written >/data/row')
     await joinHosts(h1, [h2])
@@ -83,6 +101,63 @@ describe('mounted files and folders, deployed over ssh', { skip: noLab() }, () =
     )
     assert.doesNotMatch(await command(h2, COLLEAGUES, 'up'), /sending|filled|not sent/)
     assert.deepEqual(await replicasOn([h1, h2]), replicas)
+  })
+
+  test('a moved Compose file gives the service no new folder, unless a flag says so', async () => {
+    const [moved, other] = [`${MINE}/deploy`, '/srv/serfnode/shop/_parent/data']
+    const write = (volume: string) =>
+      laptop.write(
+        `${moved}/compose.yaml`,
+        JSON.stringify({ name: 'shop', services: { db: { ...db, volumes: [volume] } } }),
+      )
+    await write('../data:/data')
+    for (const argv of [
+      ['up', '--yes'],
+      ['up', '--dry-run'],
+      ['compose', 'run', 'db', 'true'],
+    ]) {
+      const { code, stderr } = await attempt(h2, moved, ...argv)
+      assert.notEqual(code, 0)
+      assert.match(stderr, new RegExp(`new folder ${other} at /data, in place of ${DATA} on h1`))
+    }
+    for (const host of [h1, h2]) assert.equal((await host.tryExec(['test', '-e', other])).code, 1)
+    const { stderr: refusal } = await attempt(h2, moved, 'up')
+    assert.match(await command(h1, moved, 'up', '--allow-new-folders'), /warning: .*in place of/)
+    assert.equal(await shell(h1, `cat ${DATA}/row`), 'written')
+    assert.match(await command(h1, MINE, 'up'), new RegExp(`db gets ${DATA} at /data, in place`))
+    assert.equal(await readRow(), 'written')
+
+    const [, advised] = /mount it as (\S+)/.exec(refusal)!
+    await write(advised!)
+    assert.doesNotMatch(await command(h2, moved, 'up'), /in place of/)
+    assert.equal(await readRow(), 'written')
+    await command(h1, MINE, 'up')
+  })
+
+  test('a folder that was moved on the server is missed, and one that has replaced it is mounted', async () => {
+    await shell(h1, `mv ${DATA} ${DATA}.old`)
+    const { code, stderr } = await attempt(h2, MINE, 'up')
+    assert.notEqual(code, 0)
+    assert.match(stderr, /in place of \S+data\.old on h1, which has its data/)
+    await shell(h1, `cp -a ${DATA}.old ${DATA}; touch ${DATA}/restored`)
+    assert.match(await command(h2, MINE, 'up'), /has been replaced since db started/)
+    assert.match(await h1.docker('exec', 'shop-db-1', 'ls', '/data'), /restored/)
+    assert.doesNotMatch(await command(h2, MINE, 'up'), /replaced|will update/)
+  })
+
+  test('a take-over through one host names the other on which Compose runs the project', async () => {
+    const [folder, service] = ['/srv/mine/legacy', { ...idle, volumes: ['/data'] }]
+    await laptop.write(`${folder}/compose.yaml`, JSON.stringify({ services: { service } }))
+    const takeOver = (server: LabHost) => attempt(server, folder, 'up', '--take-over')
+    assert.match((await takeOver(h1)).stderr, /nothing to take over/)
+    const labels = Object.entries(composeLabels('legacy/service/1')).map(([k, v]) => `-l${k}=${v}`)
+    const script = 'echo production >/data/row; sleep infinity'
+    await h2.docker('run', '-d', '--init', '-v/data', ...labels, NGINX, 'sh', '-c', script)
+    for (const { code, stderr } of [await takeOver(h1), await attempt(h1, folder, 'up')])
+      assert.match(`${code} ${stderr}`, /^1 .*run by Docker Compose on h2/s)
+    assert.equal((await takeOver(h2)).code, 0)
+    assert.equal(await h2.docker('exec', 'legacy-service-1', 'cat', '/data/row'), 'production')
+    await command(h2, folder, 'down', '-v')
   })
 
   test('a changed file is an update that a rollback undoes, also after a prune; changed data is not sent', async () => {

@@ -58,6 +58,15 @@ describe('mounted files, deployed on the host that has them', { skip: noLab() },
     assert.doesNotMatch(await run(h1, 'ps'), /copy/)
   })
 
+  test('up replaces the containers that hold a file which an editor has replaced', async () => {
+    await shell(h1, "sed -i '$a # edited' /srv/shop/nginx.conf")
+    const read = () => h1.docker('exec', 'shop-web-1', 'cat', '/etc/nginx/nginx.conf')
+    assert.doesNotMatch(await read(), /# edited/)
+    const said = await runForMessages(h1, 'up', '-f', SHOP_FILE)
+    assert.match(said, /nginx.conf on h1 has been replaced/)
+    assert.match(await read(), /# edited/)
+  })
+
   test('a host accepts no copy whose content is not that of its hash', async () => {
     const docker = connectDocker({ socketPath: engineSocket(await h1.pid()) })
     const hash = '0'.repeat(32)

@@ -109,13 +109,6 @@ describe('a project file', () => {
       assert.deepEqual(summarize(plan(situation)), [['h1'], 'empty'])
   })
 
-  test('that is a single file may need a restart after an edit on its host', () => {
-    const h1 = { '/shop/x': { ...filled('b'), type: 'file' as const } }
-    const warningAfter = (copy: string) => plan({ h1, deployed: [{ hosts: ['h1'], copy }] }).warning
-    assert.match(warningAfter('a')!, /serfnode restart app/)
-    assert.equal(warningAfter('b'), undefined)
-  })
-
   test('keeps its deployed copy if a new one fails', () => {
     const situation = { h1: has('b'), deployed: [{ hosts: ['h1'], copy: 'a' }] }
     assert.deepEqual(summarize(planAfterFailedCopy(plan(situation), 'failed', facts(situation))), [

@@ -2,11 +2,11 @@
 import type { DockerVolume } from '../../../drivers/docker/client.ts'
 import { parseReplicaId } from '../../../lib/replica-key.ts'
 import { LABEL } from '../../../runtime/labels.ts'
+import { MANAGED_ROOT } from '../../../runtime/mounts/managed-root.ts'
 import { COMPOSE_PROJECT_LABEL } from '../../../runtime/networks/desired-networks.ts'
 import { originalLabels } from '../../../runtime/volumes/copies/copy-volumes.ts'
 import { isWithin } from '../../../spec/container/mount-path.ts'
 import { type CopyRole, parseCopyName } from '../../../spec/service/volume-copies.ts'
-import { MANAGED_ROOT } from '../../mounts/path-facts.ts'
 import { type ClusterFacts, listDataFolders, serviceOf } from '../bound-to-host.ts'
 
 export type KeptData = { type: 'volume' | 'folder'; name: string; content: string }

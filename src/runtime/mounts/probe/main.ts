@@ -1,17 +1,29 @@
 // The program `path-probe`, which runs in a helper. It prints a line of JSON for each argument:
-// `scan:PATH`, `hash:PATH`, or `read:FOLDER` for the texts of the JSON files in it.
-import { readdirSync, readFileSync } from 'node:fs'
+// `scan:PATH`, `hash:PATH`, `read:FOLDER` for the texts of the JSON files in it, or `mounts:PID`.
+import { readdirSync, readFileSync, type Stats, statSync } from 'node:fs'
+import { parseMountTable } from './mount-table.ts'
 import { scanPath } from './scan-path.ts'
 
-const readTexts = (folder: string): string[] =>
-  readdirSync(folder)
-    .filter((name) => name.endsWith('.json'))
-    .map((name) => readFileSync(`${folder}/${name}`, 'utf8'))
+const isOpen = ({ mode, uid }: Stats): boolean => uid !== 0 || (mode & 0o077) !== 0
+
+const ACTIONS: Record<string, (subject: string) => unknown> = {
+  scan: (path) => ({ ...scanPath(path, false), isOpen: isOpen(statSync(path)) }),
+  hash: (path) => scanPath(path, true),
+  read: (folder) =>
+    readdirSync(folder)
+      .filter((name) => name.endsWith('.json'))
+      .map((name) => readFileSync(`${folder}/${name}`, 'utf8')),
+  mounts: (pid) => {
+    try {
+      return parseMountTable(readFileSync(`/proc/${pid}/mountinfo`, 'utf8'))
+    } catch {
+      // The process has ended, and holds nothing.
+      return {}
+    }
+  },
+}
 
 for (const argument of process.argv) {
-  const [, action, path] = /^(scan|hash|read):(.+)$/.exec(argument) ?? []
-  if (path === undefined) continue
-  console.log(
-    JSON.stringify(action === 'read' ? readTexts(path) : scanPath(path, action === 'hash')),
-  )
+  const [, action = '', subject] = /^(scan|hash|read|mounts):(.+)$/.exec(argument) ?? []
+  if (subject !== undefined) console.log(JSON.stringify(ACTIONS[action]?.(subject)))
 }

@@ -24,6 +24,8 @@ export type PathScan = {
   isTooLarge?: boolean | undefined
   /** It has a socket, device or named pipe, which the hash leaves out. */
   hasSpecialFile?: boolean | undefined
+  /** Others than root have access. Only the probe of a host says so. */
+  isOpen?: boolean | undefined
   /** Why it could not be read. */
   error?: string | undefined
 }

@@ -6,9 +6,9 @@ import { isPodman } from '../../drivers/docker/engine-features.ts'
 import { helperConfig } from '../../drivers/docker/helpers/helper-config.ts'
 import { withHelper } from '../../drivers/docker/helpers/lifecycle.ts'
 import { deadlineSignal } from '../../lib/time.ts'
-import { runAttachedHelper } from '../../runtime/attached-helper.ts'
-import { LABEL } from '../../runtime/labels.ts'
-import { findHelperImage, PATH_HELPER } from '../../runtime/mounts/path-helper.ts'
+import { runAttachedHelper } from '../attached-helper.ts'
+import { LABEL } from '../labels.ts'
+import { findHelperImage, PATH_HELPER } from './path-helper.ts'
 
 const TEST_PATHS = 'chroot "/paths/0" or die "$!\\n"; print map { -e $_ ? 1 : 0 } @ARGV'
 const TIMEOUT_MS = 60_000
