@@ -4,7 +4,9 @@ import {
   advanceSystemProject,
   type SystemProjectStatus,
 } from '../../src/host/ingress/advance-system-project.ts'
+import { listHiddenRanges } from '../../src/host/ingress/plan-proxy.ts'
 import { toProxyService } from '../../src/host/ingress/proxy-spec.ts'
+import { contains } from '../../src/lib/ip.ts'
 import { findRisks } from '../../src/policies/risks/find-risks.ts'
 import { updateHostSpec } from '../../src/scheduler/host-spec.ts'
 import { listProxies } from '../../src/scheduler/ingress/proxies.ts'
@@ -48,6 +50,22 @@ describe('the system project', () => {
     assert.deepEqual(running(), ['h1', 'h2', 'h3'])
     assert.deepEqual([record()?.versionVector, record()?.converged], [{ h1: 1 }, true])
     assert.deepEqual(listWrites(sim, 70_000), [])
+  })
+
+  test('is not current while a host has yet to see the record of new settings', () => {
+    const { table, view } = deploy().sim.host('h3')
+    assert.deepEqual(advanceSystemProject(table, view!), { isCurrent: true })
+    table.put('setting/ingress_ports', '8080,8443')
+    assert.deepEqual(advanceSystemProject(table, view!), { isCurrent: false })
+  })
+
+  test("has a subnet whose addresses never count as a visitor's", () => {
+    const { sim, record } = deploy()
+    const { ipv4 = '' } = Object.values(record()?.networks ?? {})[0]?.address ?? {}
+    assert.deepEqual(
+      listHiddenRanges(sim.host('h3').view!).map((range) => contains(range, ipv4)),
+      [true],
+    )
   })
 
   test('is neither written nor run by an old host', () => {
@@ -104,6 +122,7 @@ describe('the system project', () => {
     const networking = toProxyService(parseIngressSettings({})).networking!
     const { statuses, record } = deploy({ web: { ...serviceSpec(), networking } })
     assert.equal(record(), undefined)
+    assert.equal(statuses.get('h3')?.isCurrent, false)
     assert.match(
       statuses.get('h3')?.problem ?? '',
       /shop\/web both publish port 80; publish another port$/,

@@ -96,7 +96,6 @@ describe('a guarded name', () => {
       toRoute('a.test/app/x', { users: USERS }),
       toRoute('a.test/lan', { allow: [] }),
       toRoute('b.test', { users: USERS }),
-      toRoute('b.test.open.test'),
     ],
   })
   const isAmbiguous = (url: string): boolean =>
@@ -117,7 +116,7 @@ describe('a guarded name', () => {
   test('serves similar paths, and those that have a route of their own', () => {
     const paths = '/Admin/y.json /lands /app.js /index.php/app /admin.css /index.php/lan'
     for (const path of paths.split(' ')) assert.ok(!isAmbiguous(`a.test${path}`), path)
-    assert.ok(!isAmbiguous('b.test.open.test'))
+    assert.ok(!isAmbiguous('b.test.other.test'))
   })
 })
 
