@@ -11,6 +11,8 @@ import { Script } from 'node:vm'
 
 const BUNDLE = resolve('mutants.js')
 const CODE_CACHE = resolve('mutants.cache')
+/** For the test that is running, so that an endless loop meets its timeout first. */
+const GRACE_S = 4
 
 let job = {}
 let hasFailed = false
@@ -22,14 +24,12 @@ let current
 let deferred
 
 /** The simulations reach most of the scheduler, so one survivor there would take minutes. */
-const endIfOverBudget = () => {
-  const usedS = (process.cpuUsage().user - jobCpuUs) / 1e6
-  if (job.mutant !== undefined && usedS > job.budgetS) process.exit(0)
-}
+const isOverBudget = (graceS = 0) =>
+  job.mutant !== undefined && (process.cpuUsage().user - jobCpuUs) / 1e6 > job.budgetS + graceS
 
 let evaluations = 0
 globalThis.$mutant = (index, forced, value) => {
-  if (++evaluations % 10_000 === 0) endIfOverBudget()
+  if (++evaluations % 10_000 === 0 && isOverBudget(GRACE_S)) process.exit(0)
   if (Boolean(value) === forced) return value
   if (job.bail === false) reached.add(index)
   return index === job.mutant ? forced : value
@@ -79,9 +79,8 @@ const describe = register((name, ...rest) =>
 const test = register((name, ...rest) => {
   if (selection.names && !selection.names.includes(name)) return
   real.test(name, { skip: rest[0].skip }, async (context) => {
-    if (hasFailed) return
+    if (hasFailed || isOverBudget()) return
     report('step', { ms: 0 })
-    endIfOverBudget()
     current = name
     report('start')
     const startedS = process.uptime()
@@ -140,7 +139,7 @@ const runJobs = async () => {
     job = JSON.parse(line)
     hasFailed = false
     jobCpuUs = process.cpuUsage().user
-    for (selection of job.selections) if (!hasFailed) await runSelection(loaders)
+    for (selection of job.selections) if (!hasFailed && !isOverBudget()) await runSelection(loaders)
     if (job.writesCache) writeFileSync(CODE_CACHE, script.createCachedData())
     job = {}
     process.stdin.ref()

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util'
 import { bundleMutants } from './bundle-mutants.ts'
 import type { Mutant } from './find-mutants.ts'
 import {
@@ -61,22 +62,36 @@ export const prepareJudge = async (
 
   // Starting a process costs more than most tests, so mutants share one while that is safe.
   let shared: Harness | undefined
+  let lastKiller: TestSelection | undefined
   const unrepeatable = new Set<string>()
   const close = async (): Promise<void> => {
     await shared?.close()
     shared = undefined
   }
 
+  /** One by one, the quickest first. Neighbouring mutants often have the same killer, so that leads. */
+  const orderTests = (selections: TestSelection[]): TestSelection[] => {
+    const rank = (each: TestSelection): number =>
+      isDeepStrictEqual(each, lastKiller) ? -1 : durationMs(each)
+    return selections
+      .flatMap(({ program, names = [] }) => names.map((name) => ({ program, names: [name] })))
+      .map((each) => ({ each, rank: rank(each) }))
+      .sort((a, b) => a.rank - b.rank)
+      .map(({ each }) => each)
+  }
+
   /** Undefined if the process may have been spoilt, by this mutant or by an earlier one. */
   const isKilledInShared = async (selections: TestSelection[], mutant: number) => {
     if (shared?.hasEnded()) await close()
     shared ??= openHarness(place)
-    const { stoppedAt } = await shared.run({ selections, mutant, bail: true, timeoutMs })
+    const job = { selections: orderTests(selections), mutant, bail: true, timeoutMs }
+    const { stoppedAt } = await shared.run(job)
     if (!stoppedAt) return false
     const { program, name } = stoppedAt
     if (name && !shared.hasEnded()) {
       const control = { program, names: [name] }
       const again = await shared.run({ selections: [control], bail: true, timeoutMs })
+      lastKiller = control
       if (!again.stoppedAt) return true
       unrepeatable.add(`${program} ${name}`)
     }
