@@ -4,8 +4,8 @@ import { listClusterNames } from '../../../src/connect/clusters/cluster-store.ts
 import { isEngineOf, leaveNamedHost } from '../../../src/operations/hosts/leave/leave-named-host.ts'
 import { markHostRemoval } from '../../../src/runtime/volumes/removal-marker.ts'
 import { installFakeSsh } from './fake-ssh.ts'
-import { GONE, hostsWith } from './placements.ts'
 import { labelled, openCluster } from './leaving-cluster.ts'
+import { GONE, hostsWith } from './placements.ts'
 
 const openWithSsh = async (t: TestContext) => {
   const [cluster, ssh] = [await openCluster(t), installFakeSsh(t)]
@@ -63,6 +63,19 @@ describe('leave with the name of a host', () => {
     }
   })
 
+  test('asks before it stops the replicas of a host whose node does not start', async (t) => {
+    const { h2, leave, questions, routes, view } = await openWithSsh(t)
+    await h2.docker.stopContainer(h2.node, { timeoutS: 1 })
+    h2.docker.startContainer = () => Promise.reject(new Error('no space'))
+    const Labels = { 'io.serfnode.host-id': 'h2' }
+    h2.docker.inspectNetwork = async () =>
+      ({ Id: 'n', Name: 'n', Driver: 'bridge', Labels }) as never
+    const hosts = hostsWith({}, { ...labelled('h2'), ...GONE })
+    routes['/v1/hosts'] = ({ self }) => ({ self, ...view, hosts })
+    await leave('h2')
+    assert.match(`${questions}`, /^its node does not start/)
+  })
+
   test('takes an engine that tells no id for the host only if a removal has begun', async (t) => {
     const { docker, node, context } = await openCluster(t)
     const matches = (left?: true) =>
@@ -115,4 +128,3 @@ describe('leave with the name of a host', () => {
     assert.deepEqual(await listClusterNames(env), ['shop'])
   })
 })
-

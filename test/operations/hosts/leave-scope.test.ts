@@ -10,8 +10,8 @@ import { sweepHost } from '../../../src/operations/hosts/leave/sweep-host.ts'
 import { TAKE_OVER_HELPER } from '../../../src/operations/take-over/compose-containers.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
 import { createStockedEngine, PROJECT_LABEL } from '../../runtime/stocked-engine.ts'
-import { GONE, hostsWith, LEFT, placementWith, replica, transfer, volume } from './placements.ts'
 import { openCluster } from './leaving-cluster.ts'
+import { GONE, hostsWith, LEFT, placementWith, replica, transfer, volume } from './placements.ts'
 
 const stuck = 'stays with its data'
 
@@ -155,6 +155,14 @@ describe('the sweep of leave', () => {
     await oneOff('shop/web')
     assert.deepEqual(await removedBy(() => sweepHost(docker)), ['copy', 'orphan', 'shop-web-run'])
     assert.deepEqual([killed, (await docker.listContainers()).length], [[], 2])
+  })
+
+  test("removes a node's kind of helper if no node is left, whatever else runs", async () => {
+    const { docker, run, removedBy } = createStockedEngine()
+    await run('mine')
+    await run('cli', helper('cli', { [LABEL.image]: '1' }))
+    await run('lock', helper('lock'))
+    assert.deepEqual(await removedBy(() => sweepHost(docker)), ['lock'])
   })
 
   test('deletes a working copy only beside its volume, and no other copy', async () => {

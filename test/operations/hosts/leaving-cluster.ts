@@ -40,4 +40,3 @@ export const openCluster = async (t: TestContext) => {
   const results = { changes, forgotten, questions, said }
   return { ...h1, ...cluster, ...results, consent, context, remember }
 }
-

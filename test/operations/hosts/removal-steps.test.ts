@@ -9,6 +9,7 @@ import {
   removeDeadHost,
   removeHost,
   removeReplicas,
+  uninstallHost,
 } from '../../../src/operations/hosts/remove-host.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
 import { markHostRemoval } from '../../../src/runtime/volumes/removal-marker.ts'
@@ -248,6 +249,15 @@ describe('the removal of what a host has created', () => {
     )
     const remove = async () => removeHost(docker, await docker.inspectContainer(id), context())
     assert.deepEqual(await removedBy(remove), ['node', 'node:/serfnode'])
+  })
+
+  test("deletes the node's state under any name, and not a named volume of the user's", async (t) => {
+    const { docker, node, run, volumes, context } = (await createStockedCluster(t)).h1
+    await docker.removeContainer(node, { force: true })
+    const mounts = ['mine:/mine', 'state:/var/lib/serfnode']
+    const id = await run('node', { [LABEL.image]: '1' }, { mounts })
+    await uninstallHost(docker, await docker.inspectContainer(id), context())
+    assert.deepEqual(volumes(), ['mine'])
   })
 
   test('goes on when the disk is full', async (t) => {

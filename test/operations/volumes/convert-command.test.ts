@@ -171,6 +171,20 @@ describe('volume convert', () => {
     }
   })
 
+  test('waits for the volume to be installed after the host has answered', async (t) => {
+    const { refuses, routes, view, conversion, record } = await openShop(t)
+    routes['/v1/volumes/convert'] = ({ id, dry_run }) => {
+      let reads = 0
+      if (!dry_run)
+        routes['/v1/hosts'] = () => {
+          record([], [{ id, installed: false, error: ++reads > 5 ? 'no space' : undefined }])
+          return { self: 'h1', ...view }
+        }
+      return conversion()
+    }
+    await refuses('volume convert ./data --yes', /convert .\/data: no space/)
+  })
+
   test('shows each phase', async (t) => {
     const { context, routes, view, conversion, record } = await openShop(t)
     const phases = [

@@ -74,7 +74,8 @@ describe('the plan of an import', () => {
     })
     assert.equal(plan(h1).handover.to, 'h1')
     assert.throws(() => plan(h2), /writes to a mounted folder/)
-    for (const view of [h1, h2]) assert.throws(() => plan(withGlobalAgent(view), 'own'), /mode: global/)
+    for (const view of [h1, h2])
+      assert.throws(() => plan(withGlobalAgent(view), 'own'), /mode: global/)
   })
 
   test('is refused beside an older host, on a removed one, and for new data on a drained one', async () => {
@@ -113,8 +114,12 @@ describe('the plan of an import', () => {
 
   test('waits for a local volume of the set, but not for one with options', async () => {
     const planWith = async (Options: object) => {
-      const Mounts = [{ Type: 'volume', Source: 'logs', VolumeOptions: { DriverConfig: { Options } } }]
-      const [, h2] = await viewsOf({ db: withData(['data', 'logs'], { host: { Mounts } as never }) })
+      const Mounts = [
+        { Type: 'volume', Source: 'logs', VolumeOptions: { DriverConfig: { Options } } },
+      ]
+      const [, h2] = await viewsOf({
+        db: withData(['data', 'logs'], { host: { Mounts } as never }),
+      })
       return plan(withoutH1(h2)).missing
     }
     assert.deepEqual(await planWith({}), ['logs'])
@@ -128,7 +133,10 @@ describe('the requests of an import', () => {
     const ask = async (isDryRun = false) => {
       const request = { id: ID, volumes: [{ name: 'data' }] }
       const result = sim.ask('h1', ({ importSet }, view) => importSet(view, request, isDryRun))
-      const outcome = await Promise.race([result.then(() => 'done'), sim.run(2_000).then(() => 'waits')])
+      const outcome = await Promise.race([
+        result.then(() => 'done'),
+        sim.run(2_000).then(() => 'waits'),
+      ])
       await sim.run(4_000)
       return [outcome, sim.host('h1').view!.state.custody.handovers.map((each) => each.generation)]
     }
@@ -180,7 +188,10 @@ describe('a snapshot', () => {
           snapshotSet(view, { id, volumes, peers: [] }, new AbortController().signal),
         )
         .catch(String)
-    for (const order of [['data', 'queue'], ['queue', 'data']]) {
+    for (const order of [
+      ['data', 'queue'],
+      ['queue', 'data'],
+    ]) {
       const results = Promise.all([snapshot(ID, ...order), snapshot(EARLIER, 'cache')])
       await sim.run(2_000)
       assert.match(`${await results}`, RegExp(`longer than max_pause,${EARLIER}$`))
@@ -241,7 +252,16 @@ describe('the sets of an archive', () => {
     })
     assert.deepEqual(
       listVolumeSets(h1).sets.map((set) => [set.constraints, set.is_pinned]),
-      [[constraints, false], [[], true]],
+      [
+        [constraints, false],
+        [[], true],
+      ],
     )
+  })
+
+  test('name the folders that a service writes to', async () => {
+    const host = { Binds: ['/srv/a:/a', '/srv/b:/b:ro'] }
+    const [h1] = await viewsOf({ db: withData([], { host }, { has_folder: true }) })
+    assert.deepEqual(summarize(h1), ['shop/db lacks the mounted path /srv/a'])
   })
 })

@@ -85,10 +85,11 @@ describe('the export of a project or service', () => {
 
 describe('the export of a volume', () => {
   test('reads a consistent copy, and deletes only that', async (t) => {
-    const { stock, succeed, exported, volumes } = await openArchiveCluster(t)
+    const { stock, succeed, exported, volumes, load } = await openArchiveCluster(t)
     await stock('h1', 'shop/db', 'shop_data')
     assert.doesNotMatch(await succeed('volume export shop_data -o a.tar'), /lacks/)
     assert.deepEqual([exported(), volumes()], [['export of shop_data'], ['shop_data']])
+    assert.deepEqual(load().subarray(-1_024), Buffer.alloc(1_024))
   })
 
   test('names the other volumes of its service, and what is written inside it', async (t) => {

@@ -40,6 +40,13 @@ describe('the import of a project', () => {
     assert.deepEqual(submitted(), ['h1', 'h2'])
   })
 
+  test('under another name writes no volume of the original', async (t) => {
+    const { succeed, stock, copies } = await withProjectArchive(t)
+    await stock('h1', 'shop/db', 'shop_data')
+    await succeed('volume import shop/db a.tar --as trial')
+    assert.deepEqual(copies(), ['h1 incoming trial_data'])
+  })
+
   test('writes only the named service', async (t) => {
     const { succeed, written } = await withProjectArchive(t)
     await succeed('volume import web a.tar')

@@ -1,4 +1,5 @@
 // A cluster for `volume export` and `volume import`, whose volumes each hold one text.
+import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
@@ -47,8 +48,9 @@ export const openArchiveCluster = async (t: TestContext, composeFile?: string) =
     const { Type, Source = '', Target = '', ReadOnly } = HostConfig.Mounts![0]!
     if (Type === 'bind') return ''
     const { volume = Source, role } = parseCopyName(Source) ?? {}
-    if (ReadOnly && Config.Entrypoint![2]!.includes(' -c '))
-      return tarOf(Config.Entrypoint!.at(-1)!, `${role} of ${volume}`)
+    const packs = Config.Entrypoint![2]!.includes(' -c ')
+    assert.equal(ReadOnly, packs)
+    if (packs) return tarOf(Config.Entrypoint!.at(-1)!, `${role} of ${volume}`)
     written.push(`${volume} ${textsIn(await readInput())} ${Target}`)
     return ''
   }
