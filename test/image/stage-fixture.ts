@@ -22,10 +22,11 @@ export const openStage = async (t: TestContext) => {
   const env = { ...process.env, TMPDIR: root, PATH: `${bin}:${process.env.PATH}`, LC_ALL: 'C' }
   const exec = async (file: string, args: string[], cwd = source): Promise<string> =>
     (await promisify(execFile)(file, args, { cwd, env })).stdout
-  const sh = (script: string, cwd?: string) => exec('bash', ['-ec', script], cwd)
+  // With a socket as its input, bash would read ~/.bashrc, which may change PATH.
+  const sh = (script: string, cwd?: string) => exec('bash', ['--norc', '-ec', script], cwd)
   /** Puts a script in front of a program, which it finds as `$real`. */
   const wrap = async (program: string, script: string): Promise<void> => {
-    const real = `real=$(PATH=\${PATH#*:}; command -v ${program})`
+    const real = `real=$(PATH='${process.env.PATH}'; command -v ${program})`
     await writeFile(join(bin, program), `#!/bin/bash\n${real}\n${script}`, { mode: 0o755 })
   }
   // A flush of the whole file system takes long on a busy machine.

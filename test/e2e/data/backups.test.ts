@@ -129,7 +129,7 @@ describe('the guide to backups, with PostgreSQL and uploads on different hosts',
   })
 
   test('a reader that goes away, a truncated archive and Ctrl-C change nothing, and leave nothing', async () => {
-    const cut = '{ serfnode volume export web; echo $? >code; } | head -c 1M >cut.tar; cat code'
+    const cut = '{ serfnode volume export web || echo $? >code; } | head -c 1M >cut.tar; cat code'
     assert.equal(await onH1(cut), '141')
     await assert.rejects(
       onH1('serfnode volume import web cut.tar --yes'),
