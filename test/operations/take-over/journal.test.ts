@@ -103,3 +103,73 @@ test('an undo starts nothing while a replica cannot be stopped', async (t) => {
   await assert.rejects(undoTakeOver('shop', journal, {}, context()), /stuck/)
   assert.equal((await observe('db-1')).status, 'exited')
 })
+
+test('a named volume ties a replica to this host, unless any host will do for it', async (t) => {
+  const { plan, run } = await setUp(t, [])
+  await run('db-1', composeLabels('shop/db/1'), { mounts: ['shop_data:/data'] })
+  const journal = await plan()
+  const placeElsewhere = (changes: object) => {
+    const placement = { has_data: true, volumes: ['shop_new', 'shop_data'], ...changes }
+    assertWithVolumes(journal, { db: { placement } } as unknown as Specs, ['shop/db/1'])
+  }
+  assert.throws(() => placeElsewhere({}), /without its volumes/)
+  for (const changes of [{ has_data: false }, { is_global: true }, { volumes: ['shop_new'] }])
+    placeElsewhere(changes)
+})
+
+test('a replica inherits only anonymous volumes, and knows which the image declared', async (t) => {
+  const { plan, run, anonymous, volumeAt } = await setUp(t, [])
+  const mounts = ['shop_old:/old', `${anonymous('file')}:/file`, `${anonymous('node')}:/serfnode`]
+  await run('db-1', composeLabels('shop/db/1'), { mounts, Volumes: { '/image': {} } })
+  const { volumes, ownedVolumes } = (await plan()).containers[0]!
+  assert.deepEqual(volumes, ['shop_old', anonymous('file'), volumeAt('db-1', '/image')])
+  assert.deepEqual(
+    ownedVolumes.map(({ target, byImage }) => [target, byImage]),
+    [
+      ['/file', false],
+      ['/image', true],
+    ],
+  )
+})
+
+test('a container that borrows volumes by the id of their owner keeps its own', async (t) => {
+  const { plan, run, anonymous, observe } = await setUp(t)
+  const Mounts = ['1', 'own'].map((alias) => ({
+    Type: 'volume' as const,
+    Source: anonymous(alias),
+    Target: `/${alias}`,
+  }))
+  const VolumesFrom = [(await observe('db-1')).id]
+  await run('web', composeLabels('shop/web/1'), { HostConfig: { Mounts, VolumesFrom } })
+  assert.deepEqual(
+    (await plan()).containers.map(({ ownedVolumes }) => ownedVolumes.map(({ name }) => name)),
+    [[anonymous('1')], [anonymous('own')]],
+  )
+})
+
+test('each service closes the gaps in its own numbers', async (t) => {
+  const { plan, run } = await setUp(t, [2])
+  await run('web', composeLabels('shop/web/1'))
+  assert.deepEqual(
+    (await plan()).containers.map(({ number }) => number),
+    [1, 1],
+  )
+})
+
+test('both tools may have a service that has no anonymous volume, or one service each', async (t) => {
+  const { plan, run } = await setUp(t)
+  await run('web', composeLabels('shop/web/1'), { mounts: ['shop_files:/files'] })
+  assert.equal((await plan({ deployed: ['web'] })).containers.length, 2)
+})
+
+test('a repeated command drops a container only if it is gone and Compose has made it anew', async (t) => {
+  const { plan, run, docker } = await setUp(t, [1, 2, 3])
+  const earlier = await plan()
+  for (const name of ['db-1', 'db-2']) await docker.removeContainer(name, { force: true })
+  for (const n of [1, 3]) await run(`new-${n}`, composeLabels(`shop/db/${n}`))
+  const { containers } = await plan({ earlier, specs: specsOf(3) })
+  assert.deepEqual(
+    containers.map(({ name }) => name),
+    ['db-2', 'db-3', 'new-1', 'new-3'],
+  )
+})
