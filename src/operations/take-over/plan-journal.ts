@@ -42,13 +42,15 @@ export const planJournal = (facts: JournalFacts): Journal => {
 }
 
 const assertOneSetOfData = (alsoDeployed: readonly JournalEntry[]): void => {
-  const { name, service } = alsoDeployed.find(({ ownedVolumes }) => ownedVolumes.length > 0) ?? {}
-  if (name === undefined) return
+  const entry = alsoDeployed.find(({ ownedVolumes }) => ownedVolumes.length > 0)
+  if (!entry) return
+  const { name, project, service } = entry
   const message = `both Serfnode and Docker Compose have ${service}, each with its own anonymous volumes`
   throw new CommandError('conflict', message, {
     hint: [
-      `to go on with Serfnode's data: docker rm -f ${name}`,
-      `with Compose's: stop its containers, then run serfnode down ${service}, and this command again`,
+      `to go on with Serfnode's data, which gives up Compose's: docker rm -f ${name}`,
+      // Of two anonymous volumes, a replica inherits the one that was in use last.
+      `with Compose's instead, while ${project} is down: stop its containers, run serfnode down ${service}, start ${name} again, and repeat this command`,
     ].join('\n'),
   })
 }

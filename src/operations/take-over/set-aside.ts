@@ -51,7 +51,8 @@ const stop = async (entry: JournalEntry, deps: SetAsideDeps): Promise<void> => {
   const container = await docker.inspectContainer(id)
   if (restartPolicy.Name !== 'no') await disableRestarts(docker, id)
   if (container.State.Paused) await docker.unpauseContainer(id)
-  const observed = { ...toObservedContainer(container), labels: toHookLabel(specs[service]?.hooks) }
+  const resumed = container.State.Paused ? await docker.inspectContainer(id) : container
+  const observed = { ...toObservedContainer(resumed), labels: toHookLabel(specs[service]?.hooks) }
   await runPreStop(docker, observed, { signal }).catch((error: unknown) => {
     signal.throwIfAborted()
     warn(err, printable(`${name}: ${describeError(error)}`))

@@ -109,7 +109,7 @@ const giveBack = async (
     err.line(`Docker Compose has ${project} as before`)
   } catch (error) {
     warn(err, printable(`could not give ${project} back: ${describeError(error)}`))
-    warn(err, 'all volumes are kept; to go on: serfnode up --take-over')
+    warn(err, `${project} may be down, but all volumes are kept; to go on: serfnode up --take-over`)
   }
 }
 
