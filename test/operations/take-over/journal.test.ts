@@ -148,11 +148,11 @@ test('a container that borrows volumes by the id of their owner keeps its own', 
 })
 
 test('each service closes the gaps in its own numbers', async (t) => {
-  const { plan, run } = await setUp(t, [2])
-  await run('web', composeLabels('shop/web/1'))
+  const { plan, run } = await setUp(t, [1, 3])
+  await run('web', composeLabels('shop/web/2'))
   assert.deepEqual(
     (await plan()).containers.map(({ number }) => number),
-    [1, 1],
+    [1, 2, 1],
   )
 })
 

@@ -54,7 +54,7 @@ test('a volume that no replica mounts is kept and named', async (t) => {
 test('the volume of a replica that has already ended is not called unused', async (t) => {
   const site = await createComposeSite(t)
   const { output } = await site.takeOver({
-    onStarted: () => site.docker.stopContainer('shop-db-1'),
+    onStarted: () => site.docker.stopContainer('shop-db-1', { timeoutS: 1 }),
   })
   assert.doesNotMatch(output, /is kept/)
 })
@@ -226,7 +226,8 @@ for (const [last, startsCompose] of [
 ] as const) {
   test(`after a down, a replica gets the anonymous volume of ${last} if that was in use last`, async (t) => {
     const site = await withBothTools(t)
-    for (const name of ['shop_db_1', 'shop-web-1']) await site.docker.stopContainer(name)
+    for (const name of ['shop_db_1', 'shop-web-1'])
+      await site.docker.stopContainer(name, { timeoutS: 1 })
     await site.succeed('down -p shop db')
     if (startsCompose) await site.docker.startContainer('shop_db_1')
     await site.takeOver()

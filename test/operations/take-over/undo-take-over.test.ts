@@ -209,3 +209,22 @@ test('a network keeps its subnet if it is not the engine that fails', async (t) 
   assert.match(output, /could not give shop back: a bug/)
   assert.equal(calls.filter((call) => call.startsWith('createNetwork')).length, 1)
 })
+
+test('Ctrl-C during a pre_stop leaves its container running', async (t) => {
+  const site = await createComposeSite(t)
+  site.specs['db'] = { ...site.specs['db']!, hooks: { pre_stop: [{ command: ['flush'] }] } }
+  let interrupt = () => {}
+  const { execStream } = site.docker
+  site.docker.execStream = async (id, options) => {
+    if (options.cmd[0] !== 'flush') return execStream(id, options)
+    interrupt()
+    return printing() as never
+  }
+  const { calls, output } = await site.takeOver({
+    onWrite: (_, ctrlC) => {
+      interrupt = ctrlC
+    },
+  })
+  assert.doesNotMatch(calls.join('\n'), /stop shop-db-1/)
+  assert.match(output, AS_BEFORE)
+})
