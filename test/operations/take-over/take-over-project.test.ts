@@ -51,6 +51,15 @@ test('a volume that no replica mounts is kept and named', async (t) => {
   assert.deepEqual(heirs.sort(), ['blog/db/2', 'shop/db/2', 'shop/old/1', 'shop/tool/1'])
 })
 
+test('an unused anonymous volume is kept even if the journal does not hold it', async (t) => {
+  const site = await createComposeSite(t)
+  await site.compose('shop/tool/1', { Volumes: { '/data': {} }, isStopped: true })
+  // A prune spares the volumes of other drivers, so the journal does not mount them.
+  const volume = await site.docker.inspectVolume(site.volumeAt('shop-tool-1', '/data')!)
+  volume.Driver = 'block-storage'
+  assert.deepEqual(await site.removedBy(site.takeOver), ['shop-tool-1'])
+})
+
 test('the volume of a replica that has already ended is not called unused', async (t) => {
   const site = await createComposeSite(t)
   const { output } = await site.takeOver({
