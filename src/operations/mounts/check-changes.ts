@@ -6,7 +6,7 @@ import { locateMount } from '../../spec/compose/project-paths.ts'
 import { isJob } from '../../spec/service/service-spec.ts'
 import { ConfigError, formatProblem } from '../../spec/yaml/config-error.ts'
 import type { Specs } from '../up/adjust-specs.ts'
-import { type MountChange, swapsFolder } from './compare-mounts.ts'
+import { isPathChange, type MountChange, swapsFolder } from './compare-mounts.ts'
 import { describeChange, describeRefusal } from './describe-changes.ts'
 import type { MountDeps } from './mount-deps.ts'
 import { scanHost } from './observe-holders.ts'
@@ -41,7 +41,7 @@ export const checkChanges = async (
     rules.isOneOff ? plan && !held : !(held && isJob(specs[service]!)),
   )
   await refuseSwaps(project, changes, rules, deps)
-  if (rules.recreate === false && !rules.isOneOff) return { warnings: [], outdated: [] }
+  if (rules.recreate === false) return { warnings: [], outdated: [] }
   const warnings = locate(project, changes, describeChange).map(formatProblem)
   if (warnings.length > 0) deps.progress.done()
   for (const warning of warnings) warn(deps.context.err, printable(warning))
@@ -54,13 +54,13 @@ const refuseSwaps = async (
   { isTakeOver = false, allowNewFolders }: ChangeRules,
   deps: MountDeps,
 ): Promise<void> => {
-  const ofPaths = changes.filter(({ from, to }) => from?.type === 'path' && to?.type === 'path')
+  const ofPaths = changes.filter(isPathChange)
   // A dry run without a node cannot look at the host.
   if (ofPaths.length === 0 || allowNewFolders || deps.cluster.hosts.length === 0) return
   if (!isTakeOver && (await hasProjectFolder(project, deps))) return
   const scanned = deps.engines.map(async (engine) => {
     const own = ofPaths.filter(({ hostId }) => hostId === engine.hostId)
-    const paths = own.flatMap(({ from, to }) => [from?.name ?? '', to?.name ?? ''])
+    const paths = own.flatMap(({ from, to }) => [from.name, to.name])
     return [engine.hostId, (await scanHost(engine, paths, deps))?.scans] as const
   })
   const scans = new Map(await Promise.all(scanned))

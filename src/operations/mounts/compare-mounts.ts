@@ -96,16 +96,20 @@ const isComposeFile = (held: MountSource, next: readonly MountSource[], { spec }
   !next.some(({ target }) => target === held.target) &&
   spec.files.some(({ path }) => isWithin(path, held.target))
 
+type PathChange = MountChange & Record<'from' | 'to', MountSource>
+
+export const isPathChange = (change: MountChange): change is PathChange =>
+  change.from?.type === 'path' && change.to?.type === 'path' && isData(change.to)
+
 /**
  * Whether a folder with content would give way to a new one. A take-over promises the same data, so
  * there any other folder counts. `scan` has no answer for a host that could not be asked.
  */
 export const swapsFolder = (
-  { from, to, held, plan }: MountChange,
+  { from, to, held, plan }: PathChange,
   scan: (path: string) => PathScan | undefined,
   isTakeOver: boolean,
 ): boolean => {
-  if (from?.type !== 'path' || to?.type !== 'path' || !isData(to)) return false
   if (held !== undefined) return !isDeleted(held) && scan(to.name)?.hasContent === false
   if (scan(from.name)?.hasContent === false) return false
   if (isTakeOver && !from.isReadOnly) return true

@@ -47,11 +47,15 @@ export const checkOtherHosts = async (
   const unasked = cluster.hosts.filter(({ id }) => !hasProject.has(id)).map((it) => it.name)
   if (takeOver && holders.length + deployed.length === 0) refuseNothingFound(name, unasked)
   const others = holders.filter(({ id }) => id !== cluster.self).map((it) => it.name)
+  if (unasked.length > 0 && deployed.length === 0) {
+    const message = `${unasked.join(' and ')} could not be asked whether Docker Compose has ${name} and its data`
+    warn(context.err, printable(message))
+  }
   if (others.length === 0) return
   // In a remembered cluster the host of the command is an arbitrary one, and so would the data be.
   const remembered = context.engine.cluster
   if (isHere && !remembered) {
-    const message = `Docker Compose also has ${name} on ${others.join(' and ')}, where it stays until you take it over there`
+    const message = `Docker Compose also has ${name} on ${others.join(' and ')}, which is left as it is, with its own data`
     return warn(context.err, printable(message))
   }
   const logins = remembered ? (await requireCluster(remembered.name, context.env)).hosts : []

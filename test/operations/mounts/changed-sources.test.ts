@@ -67,6 +67,19 @@ describe('any other change of source is a warning', () => {
     ],
     ['not a copy for a copy', [['./data:/a:ro']], [['./other:/a:ro']], undefined],
     ['not a folder for a copy', [['one:/b', './data:/a:ro']], [['one:/b', './data:/a']], undefined],
+    [
+      'not a read-only mount or a tmpfs inside another',
+      [['one:/a']],
+      [['one:/a', 'two:/a/b:ro', { type: 'tmpfs', target: '/a/c' }]],
+      undefined,
+    ],
+    [
+      'not the volume of an image that had only copies',
+      [['./data:/a:ro']],
+      [['./data:/a:ro'], ['/b']],
+      undefined,
+    ],
+    ['not a path of the system', [['one:/a', '/run/a:/b']], [['one:/a', '/run/b:/b']], undefined],
   ]
   for (const [title, [before, old = []], [after, next = []], expected] of cases)
     test(title, async (t) => {
@@ -91,4 +104,11 @@ describe('any other change of source is a warning', () => {
     assert.deepEqual(await plan('one:/a'), [])
     assert.deepEqual(await plan('two:/a'), ['db no longer gets volume shop_one on h2'])
   })
+})
+
+test('a project file that its host mounts directly is no change', async (t) => {
+  const { up, put } = await openFolderCluster(t, { isOnHost: true })
+  put('static/page')
+  await up(['./static:/www:ro'])
+  assert.deepEqual((await up(['./static:/www:ro'])).warnings, [])
 })

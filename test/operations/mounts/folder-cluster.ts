@@ -29,6 +29,10 @@ type UpOptions = ChangeRules & {
   services?: object
   imageVolumes?: string[]
   files?: string[]
+  /** The services to deploy, if not all. */
+  only?: string[]
+  /** Changes the spec as `compose run` does. */
+  override?: (spec: ServiceSpec) => ServiceSpec
   isDryRun?: boolean
 }
 
@@ -43,7 +47,7 @@ export const openFolderCluster = async (t: TestContext, { isOnHost = false } = {
   const cluster = {
     self: 'h1',
     hosts: [h1, h2].map(({ id }) => ({ id, name: id, state: 'up', capabilities })),
-    replicas: [] as { project: string; service: string; host: string }[],
+    replicas: [] as { project: string; service: string; host: string; status?: object }[],
     volumes: [] as object[],
   }
   const views = new Map<string, object>()
@@ -53,11 +57,22 @@ export const openFolderCluster = async (t: TestContext, { isOnHost = false } = {
     reachable: [h1, h2],
     isLocalEngine: isOnHost,
     said: '',
+    /** What the command has asked its node. */
+    requests: [] as string[],
+    stop: new AbortController(),
+    screen: {} as { isTTY?: boolean },
   }
   const host = {
     docker: h1.docker,
-    services: async () => [...views.values()],
-    post: async (_: string, { spec }: { spec: ServiceSpec }) => ({ id: state.place(spec).id }),
+    services: async () => {
+      state.requests.push('services')
+      return [...views.values()]
+    },
+    post: async (_: string, { spec }: { spec: ServiceSpec }) => ({
+      id:
+        spec.placement.constraints.find(({ key }) => key === 'node.id')?.value ??
+        state.place(spec).id,
+    }),
   }
 
   const deploy = async (service: string, spec: ServiceSpec, imageVolumes: string[]) => {
@@ -78,6 +93,7 @@ export const openFolderCluster = async (t: TestContext, { isOnHost = false } = {
         new Map(copies.map((it) => [`files:${it}`, `/serfnode-mount-${it}`])),
       ),
     })
+    cluster.replicas = cluster.replicas.filter((replica) => replica.service !== service)
     cluster.replicas.push({ project: 'shop', service, host: target.id })
     const mounts = toMountViews(
       { spec, home: 'h1' } as never,
@@ -89,6 +105,7 @@ export const openFolderCluster = async (t: TestContext, { isOnHost = false } = {
   /** Deploys the service `db` with these `volumes`. */
   const up = async (volumes: unknown[], options: UpOptions = {}) => {
     const { folder = '.', imageVolumes = [], files = [], isDryRun = false } = options
+    const { override = (spec: ServiceSpec) => spec } = options
     const text = JSON.stringify({
       name: 'shop',
       services: { db: { image: 'app', volumes, ...options.db }, ...options.services },
@@ -100,14 +117,17 @@ export const openFolderCluster = async (t: TestContext, { isOnHost = false } = {
       image: { ...IMAGE, volumes: imageVolumes },
       files: files.map((path) => ({ path, content: '', uid: 0, gid: 0, mode: 0 })),
     }
-    const drafts = Object.keys(project.services).map(
-      (name) => [name, { spec: toServiceSpec(project, name, inputs), imageVolumes }] as const,
+    const drafts = (options.only ?? Object.keys(project.services)).map(
+      (name) =>
+        [name, { spec: override(toServiceSpec(project, name, inputs)), imageVolumes }] as const,
     )
     state.said = ''
+    state.requests = []
+    for (const each of [h1, h2]) each.helpers.length = 0
     const write = (chunk: string) => {
       state.said += chunk
     }
-    const err = createScreen({ write } as never, {})
+    const err = createScreen({ write, ...state.screen } as never, {})
     const { plans, changes } = await prepareMounts(project, Object.fromEntries(drafts), options, {
       host,
       cluster,
@@ -120,7 +140,7 @@ export const openFolderCluster = async (t: TestContext, { isOnHost = false } = {
       isLocalEngine: state.isLocalEngine,
       probeProgram: 'probe',
       progress: createProgress(err),
-      context: { err, signal: new AbortController().signal },
+      context: { err, signal: state.stop.signal },
       isDryRun,
     } as never)
     const specs: Record<string, ServiceSpec> = {}
@@ -131,7 +151,14 @@ export const openFolderCluster = async (t: TestContext, { isOnHost = false } = {
       if (!isDryRun) await deploy(name, specs[name], imageVolumes)
     }
     const warnings = changes.warnings.map((line) => line.replace(/^\S+ /, ''))
-    return { warnings, outdated: changes.outdated, said: state.said, spec: specs['db']!, specs }
+    return {
+      plans,
+      warnings,
+      outdated: changes.outdated,
+      said: state.said,
+      spec: specs['db']!,
+      specs,
+    }
   }
 
   return {

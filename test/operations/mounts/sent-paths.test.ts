@@ -26,7 +26,6 @@ describe('only root gets below /srv/serfnode', () => {
     assert.equal(modeOfRoot(h1), 0o755)
     await up(['.:/app'])
     assert.equal(modeOfRoot(h1), 0o700)
-    h1.helpers.length = 0
     await up(['.:/app'])
     assert.doesNotMatch(h1.helpers.join(), /chmod/)
   })

@@ -169,3 +169,11 @@ test('a stopped container of a deployed service is only left over', async (t) =>
   deploy(0)
   assert.equal(await up(), '')
 })
+
+test('the first up of a project names a host that is out of reach', async (t) => {
+  const { engines, up, deploy } = await createCluster(t)
+  engines.pop()
+  assert.match(await up(), /^warning: three could not be asked whether Docker Compose has shop/)
+  deploy(0)
+  assert.equal(await up(), '')
+})
