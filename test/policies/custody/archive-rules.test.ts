@@ -148,7 +148,15 @@ describe('the requests of an import', () => {
     assert.deepEqual(await ask(), ['done', [1]])
   })
 
-  test('leave a standby or superseded copy alone when a lease with its id ends', async () => {
+  test('keep the copies of a command whose lease has not ended', async () => {
+    const sim = await simulate({})
+    await sim.ask('h1', ({ lease }) => lease(EARLIER, AbortSignal.abort()))
+    sim.disk('h1').put(copyName('data', 'incoming', ID), { rows: 1n })
+    await sim.run(3_000)
+    assert.deepEqual(sim.having('incoming'), ['h1'])
+  })
+
+  test('leave a standby or superseded copy alone when a lease ends', async () => {
     const sim = await simulate({})
     await sim.ask('h1', ({ lease }) => lease(ID, AbortSignal.abort()))
     const roles = ['export', 'incoming', 'standby', 'superseded'] as const

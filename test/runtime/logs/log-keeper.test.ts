@@ -126,13 +126,27 @@ describe('the ending of a container', () => {
 describe('the previous logs of a host', () => {
   test('have a failed container that exists, once, and its lines only on request', async (t) => {
     const failed = container('a')
-    const { save, list, engine } = await openKeeper(t, failed)
+    const { save, list } = await openKeeper(t, failed)
     await save(failed)
     await save(container('b'))
     assert.deepEqual(await list(), ['a exists 1', 'b saved 1'])
     assert.deepEqual(await list({ service: 'db' }), [])
-    engine.onLogs = () => assert.fail('a listing reads no log')
     assert.deepEqual(await list({ tail: 0 }), ['a exists 0', 'b saved 0'])
+  })
+
+  test('have a short log in full, with its times', async (t) => {
+    const { save, read } = await openKeeper(t, container('a'))
+    await save(container('b'))
+    const lines = [{ time: START, stream: 'stdout', text: 'hello' }]
+    for (const log of await read()) assert.deepEqual([log.lines, log.truncated], [lines, undefined])
+  })
+
+  test('are listed without a read of any log', async (t) => {
+    const { list, engine } = await openKeeper(t, container('a'))
+    let reads = 0
+    engine.onLogs = () => void reads++
+    await list({ tail: 0 })
+    assert.equal(reads, 0)
   })
 
   test('have a running container only if it is on its way out', async (t) => {
@@ -176,6 +190,19 @@ describe('the previous logs of a host', () => {
         ['web', 'web', undefined],
       ],
     )
+  })
+
+  test('leave out a container that never ran', async (t) => {
+    const { list } = await openKeeper(t, container('a', { StartedAt: '0001-01-01T00:00:00Z' }))
+    assert.deepEqual(await list(), [])
+  })
+
+  test('are all deleted with their project', async (t) => {
+    const { save, list, keeper } = await openKeeper(t)
+    await save(container('a'))
+    await save(container('b', {}, { [LABEL.replica]: 'shop2/web/1' }))
+    await keeper.delete('shop')
+    assert.deepEqual(await list(), ['b saved 1'])
   })
 
   test('leave out a container that was created after the period', async (t) => {
