@@ -93,7 +93,7 @@ const checkFirstContent = ({ path, source }: PlacedMount, facts: PathFacts): str
     (each) => each.path === path && each.hosts.length === 0 && each.copy && each.copy !== hash,
   )
   if (hasContent || !hasCopy) return undefined
-  return `${path} becomes writable, and this checkout lacks its content; deploy from one that has it, or run serfnode down to start empty`
+  return `${path} becomes writable, and this checkout lacks its content; deploy from one that has it, or to start empty, first take the project offline: serfnode down -p ${facts.project}`
 }
 
 const planMount = (

@@ -81,7 +81,7 @@ const assertNoneLeftBehind = (
   refuseAny(
     containers.filter((each) => isOneOff(each) && isAttached(each)),
     'one-off containers are running',
-    'wait until they have ended, or run: docker stop NAMES',
+    'wait until they have ended, or break them off: docker stop NAMES',
   )
   refuseAny(
     removeOrphans ? [] : orphans,
@@ -93,6 +93,6 @@ const assertNoneLeftBehind = (
       (each) => isAttached(each) && !orphans.includes(each) && !selected.includes(serviceOf(each)),
     ),
     'these run, and would not be started again',
-    'include their services, by name or with --profile; or first run: docker stop NAMES',
+    'include their services, by name or with --profile; or take them offline: docker stop NAMES',
   )
 }
