@@ -45,9 +45,10 @@ export const awaitCopies = async (
   services: readonly ServiceView[],
   { specs, host }: { specs: Specs; host: HostClient },
   { err, signal }: OperationContext,
+  connectEngines = toHostEngines,
 ): Promise<void> => {
   const cluster = await host.hosts()
-  const [engines, progress] = [toHostEngines(host, cluster), createProgress(err)]
+  const [engines, progress] = [connectEngines(host, cluster), createProgress(err)]
   const isSafe = async ({ copy, hostIds }: ExpectedCopy): Promise<boolean> => {
     // A host that does not answer is no holder.
     const found = await Promise.all(
