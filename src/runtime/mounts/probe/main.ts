@@ -1,29 +1,4 @@
-// The program `path-probe`, which runs in a helper. It prints a line of JSON for each argument:
-// `scan:PATH`, `hash:PATH`, `read:FOLDER` for the texts of the JSON files in it, or `mounts:PID`.
-import { readdirSync, readFileSync, type Stats, statSync } from 'node:fs'
-import { parseMountTable } from './mount-table.ts'
-import { scanPath } from './scan-path.ts'
+// The program `path-probe`, which runs in a helper.
+import { runProbe } from './run-probe.ts'
 
-const isOpen = ({ mode, uid }: Stats): boolean => uid !== 0 || (mode & 0o077) !== 0
-
-const ACTIONS: Record<string, (subject: string) => unknown> = {
-  scan: (path) => ({ ...scanPath(path, false), isOpen: isOpen(statSync(path)) }),
-  hash: (path) => scanPath(path, true),
-  read: (folder) =>
-    readdirSync(folder)
-      .filter((name) => name.endsWith('.json'))
-      .map((name) => readFileSync(`${folder}/${name}`, 'utf8')),
-  mounts: (pid) => {
-    try {
-      return parseMountTable(readFileSync(`/proc/${pid}/mountinfo`, 'utf8'))
-    } catch {
-      // The process has ended, and holds nothing.
-      return {}
-    }
-  },
-}
-
-for (const argument of process.argv) {
-  const [, action = '', subject] = /^(scan|hash|read|mounts):(.+)$/.exec(argument) ?? []
-  if (subject !== undefined) console.log(JSON.stringify(ACTIONS[action]?.(subject)))
-}
+for (const line of runProbe(process.argv)) console.log(line)
