@@ -90,7 +90,7 @@ describe('volume convert from a laptop', { skip: noLab() }, () => {
     await refuses('volume convert /srv/file -y', /is a file/)
     await refuses('volume convert /srv/pipe -y', /is a socket, pipe or device/)
     await refuses('volume convert /srv/tree -y', /behind a symbolic link/)
-    await server.exec(['sh', '-ec', 'rm /srv/tree/link; mkdir /srv/tree/link'])
+    await server.exec(['sh', '-ec', 'rm /srv/tree/link; cp -r /srv/abs /srv/tree/link'])
     const engine = Number.parseInt(await server.docker('version', '-f', '{{.Server.Version}}'), 10)
     await refuses('volume convert /srv/tree', engine < 26 ? /needs Docker 26/ : /to confirm/)
     await refuses('volume convert ./data', /app, job, stopped.*to confirm/s)
