@@ -122,7 +122,8 @@ const withParentheses = (node: ts.Node): ts.Node =>
 
 /** In a chain of `&&` or `||`, each operand is dropped in turn, and the whole gets the other value. */
 const forcedValues = (node: ts.Node): boolean[] => {
-  if (ts.isParenthesizedExpression(node)) return []
+  // A promise is always truthy, so the mutant replaces what `await` gives.
+  if (ts.isParenthesizedExpression(node) || ts.isAwaitExpression(node.parent)) return []
   if (!isTested(node) && !isBoolean(node)) return []
   const { parent } = withParentheses(node)
   if (isNegation(parent)) return []
@@ -131,7 +132,8 @@ const forcedValues = (node: ts.Node): boolean[] => {
 }
 
 const isBoolean = (node: ts.Node): boolean => {
-  if (ts.isParenthesizedExpression(node)) return isBoolean(node.expression)
+  if (ts.isParenthesizedExpression(node) || ts.isAwaitExpression(node))
+    return isBoolean(node.expression)
   if (ts.isCallExpression(node)) return IS_PREDICATE.test(node.expression.getText())
   if (ts.isBinaryExpression(node) && isChain(node)) return isBoolean(node.right)
   return isNegation(node) || COMPARISONS.includes(operatorOf(node))

@@ -105,7 +105,16 @@ const loadBundle = async () => {
   const cachedData = existsSync(CODE_CACHE) ? readFileSync(CODE_CACHE) : undefined
   const script = new Script(readFileSync(BUNDLE, 'utf8'), { cachedData })
   const require = createRequire(BUNDLE)
-  const standIn = { mock: real.mock, before, after, beforeEach, afterEach, describe, test }
+  const standIn = {
+    mock: real.mock,
+    before,
+    after,
+    beforeEach,
+    afterEach,
+    describe,
+    test,
+    it: test,
+  }
   const loaders = {}
   await script.runInThisContext()(
     (name) => (name === 'node:test' ? standIn : require(name)),

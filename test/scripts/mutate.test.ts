@@ -56,6 +56,11 @@ describe('the mutants of a file', () => {
       'const f = (force = false) => remove({ volumes: true }, stop(false))',
       ['force = false -> true', 'volumes: true -> false', 'stop(false) -> true'],
     ],
+    [
+      'force what a promise gives, and not the promise',
+      'const f = async () => { if (await isUsed()) stop() }',
+      ['await isUsed() -> true', 'await isUsed() -> false'],
+    ],
     ['leave types alone', 'type Options = { volumes: true }', []],
     [
       'drop a check, but no other call, and no check whose result is used',
