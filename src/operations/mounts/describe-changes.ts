@@ -18,7 +18,7 @@ export const describeRefusal = ({ service, host, target, from, to, held }: Mount
   [
     `${service} would get ${held ? 'an empty' : 'the new folder'} ${to?.name} at ${target}, in place of ${held ?? from?.name} on ${host}, which has its data`,
     held
-      ? `that path begins at the root of its file system; to keep the data, move it back to ${to?.name}`
+      ? `that path begins at the root of its file system; to keep the data, move it back with mv -T, so that it replaces ${to?.name}`
       : `to keep the data, mount it as ${from?.name}:${target}${from?.isReadOnly ? ':ro' : ''}`,
     `to run ${service} without that data, which stays on ${host}: serfnode up --allow-new-folders`,
   ].join('\n')

@@ -8,7 +8,7 @@ import { projectOptions } from '../../options/project.ts'
 export const down = defineCommand<ProjectOptions & DownFlags>({
   summary: 'stop and remove the services of a Compose file',
   description:
-    'Removes the containers of the project in this folder from all hosts, dependents before their dependencies. Its volumes stay, unless --volumes is given. After the last project of a lone host, the node of that host is removed too. The node stays if the cluster has a name, or if it still holds something: shared values, certificates, or settings from `host set`.',
+    'Removes the containers of the project in this folder from all hosts, dependents before their dependencies, and also those of services that the file lacks. Its volumes stay, unless --volumes is given. After the last project of a lone host, the node of that host is removed too. The node stays if the cluster has a name, or if it still holds something: shared values, certificates, or settings from `host set`.',
   arguments: [argument('[services...]', 'only these services')],
   options: [...projectOptions(), ...downOptions()],
   examples: [
