@@ -36,7 +36,8 @@ const BUDGETS = {
   'ps --json': { execStream: 1, listContainers: 3, inspectContainer: 1, readText: 1, api: 1 },
   'compose up -d': {
     execStream: 1,
-    listContainers: 1,
+    // The second list is for the comparison of mounts, after any build.
+    listContainers: 2,
     inspectContainer: 1,
     inspectImage: 2,
     listNetworks: 1,

@@ -19,10 +19,13 @@ const openHost = async (t: TestContext, risks: Risk[]) => {
   const state = { hosts: 2, risks, reported: '' }
   host.answers['/v1/risks'] = state
   host.answers['/v1/projects'] = { services: [serviceView('shop/web')] }
+  host.answers['/v1/projects/shop/scale'] = {
+    services: [{ ...serviceView('shop/web'), version: 'a', wanted: 2 }],
+  }
   const scale = async (): Promise<string> => {
     const said = await host.succeed('scale web=2')
     state.reported = /"digest":"(\w*)"/.exec(host.posts.at(-1) ?? '')?.[1] ?? state.reported
-    return said
+    return said.replace('web  ready (2)\n', '')
   }
   return { ...host, state, scale }
 }

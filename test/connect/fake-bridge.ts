@@ -25,6 +25,12 @@ export const fakeBridge =
       }
     })
     const sockets = new Map<number, Duplex>()
+    // As a node does, it refuses a tunnel by closing the connection.
+    server.on('connect', (_, socket) => {
+      const [channel = 0] = [...sockets].find(([, each]) => each === socket) ?? []
+      const data = encodeFrame({ channel, type: FRAME.close, data: Buffer.alloc(0) })
+      output.write({ stream: 'stdout', data })
+    })
     const accept = (channel: number): void => {
       const write = (data: Buffer, _: string, done: () => void) =>
         output.write(

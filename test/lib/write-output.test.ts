@@ -30,7 +30,7 @@ const START = `umask 022; mkdir files; seq 50000 >files/rows; tar -cf source fil
 write() { $as '${process.execPath}' write.cjs "$@"; }
 pack() { $as tar -cf "$1" files; }
 unprivileged() { [ "$(id -u)" != 0 ] || as='setpriv --reuid 4321 --regid 4321 --clear-groups'; }
-state() { find d -printf '%p %y %m %U:%G %n %l\\n' | sort; find d -type f -exec cksum {} + | sort; }
+state() { find d -printf '%p %y %m %U:%G %n %l\\n' | sort; find d -type f -exec cksum {} + | sort -k3; }
 mkdir -m 777 d`
 
 const openFolder = async (t: TestContext) => {

@@ -112,7 +112,10 @@ describe("after following the advice, a service survives its host's death", () =
       await sim.deploy(app(ANONYMOUS))
       assert.deepEqual(sim.causes(), ['anonymous-volume /data'])
       if (host === 'h2') {
-        await assert.rejects(sim.deploy(BESIDE_ANONYMOUS), /take the whole project down, which stops it/)
+        await assert.rejects(
+          sim.deploy(BESIDE_ANONYMOUS),
+          /take the whole project down, which stops it/,
+        )
         sim.move('h2', 'h1', 'app')
         await sim.until(() => `${sim.where('app')}` === 'h1')
       }
