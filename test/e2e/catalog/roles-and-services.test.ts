@@ -109,8 +109,8 @@ describe('two hosts with a Compose project, and a machine with only a node', {
     const status = (token: string, rest: string) =>
       `curl -s -m 5 -o /dev/null -w '%{http_code}' -H "Authorization: Bearer ${token}" ${rest} || true`
     for (const name of ['balancer', 'audit'])
-      await untilEqual(
-        () => inReplica(name, status('$SERFNODE_API_TOKEN', '$SERFNODE_API_URL/v1/replicas')),
+      assert.equal(
+        await inReplica(name, status('$SERFNODE_API_TOKEN', '$SERFNODE_API_URL/v1/replicas')),
         '200',
       )
     assert.equal(
