@@ -30,7 +30,7 @@ export const openStage = async (t: TestContext) => {
     await writeFile(join(bin, program), `#!/bin/bash\n${real}\n${script}`, { mode: 0o755 })
   }
   // A flush of the whole file system takes long on a busy machine.
-  await wrap('sync', 'find "$2" -name mapped -exec "$real" {} +')
+  await wrap('sync', '[[ ! -e $2/mapped ]] || "$real" "$2/mapped"')
   return {
     source,
     stage,

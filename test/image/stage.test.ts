@@ -128,6 +128,8 @@ describe('the step in a pause', () => {
     await assert.rejects(step('restage', 'last'))
     await step('restage', 'live')
     await assertEqual()
+    await step('catch-up')
+    await assertEqual()
   })
 
   test('fails if a part of a large file cannot be written, also when live', async (t) => {
