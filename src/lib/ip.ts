@@ -73,6 +73,10 @@ export const createRangeLookup = <T>(
 export const normalizeIp = (text: string): string =>
   text.includes('/') ? `${addressAt(text, 0)}/${prefixLength(text)}` : addressAt(text, 0)
 
+/** `::ffff:a01:fe` for 10.1.0.254. What an IPv6 socket sends there leaves as IPv4. */
+export const toMappedIpv6 = (ipv4: string): string =>
+  new URL(`http://[::ffff:${ipv4}]`).hostname.slice(1, -1)
+
 /** An address is a range of one. */
 const parseRange = (text: string): Range => {
   const family = ipFamily(text)

@@ -17,7 +17,7 @@ import {
 } from '../../runtime/replicas/replica-container.ts'
 import { REPLICA_NETWORK } from '../../runtime/replicas/replica-network.ts'
 import { namespaceOwners } from '../../spec/service/namespaces.ts'
-import type { PublishedPort } from '../../spec/service/networking.ts'
+import { isOnlyInternal, type PublishedPort } from '../../spec/service/networking.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import { SLUG_LABEL } from './one-offs.ts'
 
@@ -100,7 +100,8 @@ const toContainerNetworks = (
   const addresses = connections.flatMap(({ name, address: ipv4, address6: ipv6 }) =>
     ipv4 === undefined ? [] : [[name, { ipv4, ...(ipv6 && { ipv6 }) }] as const],
   )
-  return { connections, addresses: Object.fromEntries(addresses), dns, hostDnsOptions }
+  const isInternal = isOnlyInternal(spec.networking)
+  return { connections, addresses: Object.fromEntries(addresses), dns, isInternal, hostDnsOptions }
 }
 
 const onLegacyNetwork = (

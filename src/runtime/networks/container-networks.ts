@@ -5,7 +5,8 @@ import {
   INTERFACE_NAME_OPTION,
   toEndpointSettings,
 } from '../../drivers/docker/endpoint-settings.ts'
-import type { NetworkAttachment } from '../../spec/service/networking.ts'
+import { toMappedIpv6 } from '../../lib/ip.ts'
+import { isOnlyInternal, type NetworkAttachment } from '../../spec/service/networking.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import { LABEL } from '../labels.ts'
 import type { NetworkConnection } from '../reconciler/task.ts'
@@ -21,6 +22,8 @@ export type ContainerNetworks = {
   addresses: ContainerAddresses
   /** The router on the first cluster network. Absent if the container is on none. */
   dns?: string | undefined
+  /** Whether all its networks are internal. */
+  isInternal?: boolean
   /** The options in the host's resolv.conf. */
   hostDnsOptions?: readonly string[] | undefined
 }
@@ -56,7 +59,8 @@ export const planContainerNetworks = (
           ...(spec.networking?.external_links && { links: externalLinks(spec) }),
         }),
   }))
-  return { connections, addresses, dns: assigned?.layout.router }
+  const isInternal = isOnlyInternal(spec.networking)
+  return { connections, addresses, dns: assigned?.layout.router, isInternal }
 }
 
 /**
@@ -65,7 +69,7 @@ export const planContainerNetworks = (
  */
 export const withNetworks = (
   body: ContainerCreate,
-  { connections: [primary, ...further], addresses, dns, hostDnsOptions }: ContainerNetworks,
+  { connections: [primary, ...further], addresses, dns, ...rest }: ContainerNetworks,
 ): { body: ContainerCreate; networks: NetworkConnection[] } => ({
   body: {
     ...body,
@@ -73,7 +77,7 @@ export const withNetworks = (
     HostConfig: {
       ...body.HostConfig,
       ...(primary && { NetworkMode: primary.name }),
-      ...(dns !== undefined && askRouterFirst(dns, body.HostConfig, hostDnsOptions)),
+      ...(dns !== undefined && askRouterFirst(dns, body.HostConfig ?? {}, rest)),
     },
     ...(primary && {
       NetworkingConfig: toNetworkingConfig([
@@ -97,16 +101,19 @@ const NEUTRAL_DNS_OPTION = 'attempts:2'
 /**
  * If the file or the host sets `ndots`, even to 0, Docker's resolver passes on no name without a dot,
  * and so would hide the names of services that only the router has.
+ *
+ * Some engines, such as Debian 12's, pass on no query at all from a container that has only internal
+ * networks. They leave IPv6 servers in its resolv.conf, so there it can ask the router by itself.
  */
 const askRouterFirst = (
   router: string,
-  { Dns = [], DnsOptions = [] }: HostConfig = {},
-  hostOptions: readonly string[] = [],
+  { Dns = [], DnsOptions = [] }: HostConfig,
+  { hostDnsOptions = [], isInternal }: Pick<ContainerNetworks, 'hostDnsOptions' | 'isInternal'>,
 ): HostConfig => {
-  const options = DnsOptions.length > 0 ? DnsOptions : hostOptions
+  const options = DnsOptions.length > 0 ? DnsOptions : hostDnsOptions
   const kept = options.filter((option) => !option.includes('ndots'))
   return {
-    Dns: [router, ...Dns],
+    Dns: [router, ...Dns, ...(isInternal ? [toMappedIpv6(router)] : [])],
     ...(kept.length < options.length && {
       DnsOptions: kept.length > 0 ? kept : [NEUTRAL_DNS_OPTION],
     }),

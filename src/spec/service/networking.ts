@@ -133,3 +133,6 @@ export type ServiceNetworking = v.InferOutput<typeof ServiceNetworkingSchema>
 /** The attachments to networks that span the cluster. */
 export const routedAttachments = (networking?: ServiceNetworking): NetworkAttachment[] =>
   networking?.attachments.filter(({ network }) => network.scope === 'cluster') ?? []
+
+export const isOnlyInternal = (networking?: ServiceNetworking): boolean =>
+  networking?.attachments.every(({ network }) => network.internal) ?? false

@@ -8,7 +8,7 @@ import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { startNode } from '../../support/lab/nodes.ts'
 import { noLab } from '../../support/lab/requirements.ts'
-import { joinHosts, run, up } from '../../support/lab/shop.ts'
+import { joinHosts, run, SHOP_FILE, up } from '../../support/lab/shop.ts'
 
 /** Answers each connection with its text. It binds to `name`, which must be its own address. */
 const server = (text: string, name: string): string[] => [
@@ -24,9 +24,12 @@ const CALL = `inet_aton($ARGV[0]) or print 'unknown' and exit;
 
 const CONNECT = `print IO::Socket::INET->new(PeerAddr => $ARGV[0], Timeout => 2) ? 'open' : 'unreachable'`
 
-/** Asks Docker's resolver directly, without search domains, as nginx does. */
+/**
+ * Asks one server directly, without search domains, as nginx does. The last in resolv.conf is Docker's
+ * resolver, except on an internal network of an engine whose resolver does not ask the router.
+ */
 const DIG = `const resolver = new (require('dns/promises').Resolver)({ timeout: 5000, tries: 1 })
-  resolver.setServers(['127.0.0.11'])
+  resolver.setServers(resolver.getServers().slice(-1))
   const ask = (name) => require('net').isIP(name) ? resolver.reverse(name) : resolver.resolve4(name)
   Promise.all(process.argv.slice(1).map((name) => ask(name).then((all) => all.sort().join(), (error) => error.code)))
     .then((answers) => console.log(JSON.stringify(answers)))`
@@ -134,6 +137,14 @@ describe('names and isolation on two hosts', { skip: noLab() }, () => {
     for (const container of ['shop-db-1', 'blog-reader-1'])
       assert.deepEqual(await dig(container, 'vault.shop.serf'), ['ENOTFOUND'])
     assert.deepEqual(await dig('shop-vault-1', 'db', 'example.com'), ['ENOTFOUND', 'ENOTFOUND'])
+  })
+
+  test('a replica and a one-off container on only an internal network resolve its names', async () => {
+    const [own, remote] = await dig('shop-vault-1', 'vault', 'app')
+    const lookUp = ['sh', '-c', 'getent hosts vault app | cut -d" " -f1']
+    assert.equal(await inside('shop-vault-1', ...lookUp), `${own}\n${remote}`)
+    const oneOff = ['compose', '-f', SHOP_FILE, 'run', '--rm', '-T', '--entrypoint=', 'vault']
+    assert.equal(await run(h1, ...oneOff, ...lookUp), `${own}\n${remote}`)
   })
 
   test('an internal network has no way out', async () => {

@@ -5,6 +5,7 @@ import {
   withNetworks,
 } from '../../../src/runtime/networks/container-networks.ts'
 import type { ServiceAssignment } from '../../../src/runtime/replicas/assignments.ts'
+import type { NetworkAttachment } from '../../../src/spec/service/networking.ts'
 import { assignment, attachment, definition, NAME } from './fixtures.ts'
 
 const LAN = attachment({
@@ -39,6 +40,14 @@ describe('the network settings of a container', () => {
       networks.map(({ name, address }) => [name, address]),
       [[NAME, '10.1.0.10']],
     )
+  })
+
+  test('name the router in IPv6 form too, only if all networks are internal', () => {
+    const closed = attachment({ network: definition({ internal: true }) })
+    const serversOf = (...attachments: NetworkAttachment[]) =>
+      settingsOf(assignment({ attachments })).body.HostConfig?.Dns
+    assert.deepEqual(serversOf(closed), ['10.1.0.254', '9.9.9.9', '::ffff:a01:fe'])
+    assert.deepEqual(serversOf(closed, LAN), ['10.1.0.254', '9.9.9.9'])
   })
 
   test('have no ndots, with which Docker would not ask the router for a bare name', () => {
