@@ -1,9 +1,11 @@
 // The mounts that a container has, and those that its successor would get, in one form. Pure.
+
 import { posix } from 'node:path'
 import type { ContainerInspect, HostConfig } from '../../drivers/docker/container-types.ts'
 import { isAnonymousVolume } from '../../runtime/labels.ts'
 import { SHARED_DIR } from '../../runtime/volumes/owned-volumes.ts'
 import { isWithin, normalizeMountPath } from '../../spec/container/mount-path.ts'
+import { parseBind } from '../../spec/container/parse-bind.ts'
 
 export type MountSource = {
   target: string
@@ -24,11 +26,11 @@ export const listMountSources = (
   imageVolumes: readonly string[],
 ): MountSource[] => {
   const all: MountSource[] = [
-    ...(Binds ?? []).map((bind) => {
-      const [source = '', target = '', options = ''] = bind.split(':')
-      const type = source.startsWith('/') ? 'bind' : 'volume'
-      return { target, ...toSource(type, source), isReadOnly: options.split(',').includes('ro') }
-    }),
+    ...(Binds ?? []).map(parseBind).map(({ source, target, isReadOnly }) => ({
+      target,
+      ...toSource(source.startsWith('/') ? 'bind' : 'volume', source),
+      isReadOnly,
+    })),
     ...(Mounts ?? []).map(({ Type, Source = '', Target, ReadOnly, VolumeOptions }) => ({
       target: Target,
       ...toSource(Type, Source && posix.join(Source, VolumeOptions?.Subpath ?? '')),

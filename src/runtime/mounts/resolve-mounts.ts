@@ -1,4 +1,5 @@
 import type { HostConfig, MountSpec } from '../../drivers/docker/container-types.ts'
+import { parseBind } from '../../spec/container/parse-bind.ts'
 import { copyId } from '../../spec/service/mounted-paths.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import { copyVolumeName } from './stored-copies.ts'
@@ -27,7 +28,7 @@ export const resolveMounts = (
     return { ...mount, BindOptions }
   }
   if (!paths.some(({ copy, has_content }) => copy || has_content)) return host
-  const binds = (host.Binds ?? []).map((bind) => ({ bind, mount: resolve(parseBind(bind)) }))
+  const binds = (host.Binds ?? []).map((bind) => ({ bind, mount: resolve(toMountSpec(bind)) }))
   const mounts = (host.Mounts ?? []).map((mount) => resolve(mount) ?? mount)
   return {
     ...host,
@@ -40,16 +41,15 @@ export const resolveMounts = (
   }
 }
 
-const parseBind = (bind: string): MountSpec => {
-  const [Source = '', Target = '', flags = ''] = bind.split(':')
-  const options = flags.split(',')
+const toMountSpec = (bind: string): MountSpec => {
+  const { source: Source, target: Target, options, isReadOnly } = parseBind(bind)
   const Relabel = options.find((option) => option === 'z' || option === 'Z')
   const Propagation = options.find((option) => /private|shared|slave/.test(option))
   return {
     Type: 'bind',
     Source,
     Target,
-    ...(options.includes('ro') && { ReadOnly: true }),
+    ...(isReadOnly && { ReadOnly: true }),
     ...(Relabel && { Relabel }),
     ...(Propagation && { BindOptions: { Propagation } }),
   }

@@ -1,5 +1,6 @@
 import type { ContainerCreate, MountSpec } from '../../drivers/docker/container-types.ts'
 import { normalizeMountPath } from '../../spec/container/mount-path.ts'
+import { parseBind } from '../../spec/container/parse-bind.ts'
 import { isAnonymousVolume, LABEL } from '../labels.ts'
 import type { ObservedContainer } from '../observed-container.ts'
 import type { OwnedVolume } from './owned-volumes.ts'
@@ -26,7 +27,7 @@ export const inheritVolumes = (
   const settingsTargets = new Map(Mounts.map((mount) => [normalizeMountPath(mount.Target), mount]))
   const occupied = new Set([
     ...Object.keys(Tmpfs).map(normalizeMountPath),
-    ...(Binds ?? []).map((bind) => normalizeMountPath(bind.split(':')[1] ?? '')),
+    ...(Binds ?? []).map((bind) => normalizeMountPath(parseBind(bind).target)),
     ...Mounts.filter((mount) => !isUnnamed(mount)).map(({ Target }) => normalizeMountPath(Target)),
   ])
   const imageTargets = new Set(imageVolumes.map(normalizeMountPath))
@@ -99,7 +100,7 @@ export const swappedVolumeWarnings = (
       ({ Target, Source }) => [normalizeMountPath(Target), Source] as const,
     ),
     ...(HostConfig.Binds ?? []).map((bind) => {
-      const [source, target = ''] = bind.split(':')
+      const { source, target } = parseBind(bind)
       return [normalizeMountPath(target), source] as const
     }),
   ])

@@ -1,5 +1,6 @@
 import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
 import { normalizeMountPath } from '../../spec/container/mount-path.ts'
+import { parseBind } from '../../spec/container/parse-bind.ts'
 import { borrowedVolumes, inheritedVolumes, isAnonymousVolume, LABEL } from '../labels.ts'
 import { swarmTaskSlot } from '../swarm-task.ts'
 
@@ -28,7 +29,7 @@ export const findOwnedVolumes = ({
     ...(HostConfig.Mounts ?? []).map(({ Source }) => Source),
     ...(HostConfig.Binds ?? [])
       .filter((bind) => !PODMAN_GENERATED_BIND.test(bind))
-      .map((bind) => bind.split(':')[0]),
+      .map((bind) => parseBind(bind).source),
     ...borrowedVolumes(Config.Labels),
   ])
   const declared = new Set(Object.keys(Config.Volumes ?? {}).map(normalizeMountPath))

@@ -1,6 +1,8 @@
 // Whether a config or secret can simply be copied into a container, or has to be mounted.
+
 import type { HostConfig } from '../../drivers/docker/container-types.ts'
 import { isWithin } from './mount-path.ts'
+import { parseBind } from './parse-bind.ts'
 
 /** What the engine mounts into every container when it starts. */
 const ENGINE_MOUNTS = ['/dev', '/etc/hostname', '/etc/hosts', '/etc/resolv.conf']
@@ -25,8 +27,5 @@ export const listMounts = ({
     target: Target,
     isReadOnly: ReadOnly,
   })),
-  ...(Binds ?? []).map((bind) => {
-    const [source = '', target = source, options = ''] = bind.split(':')
-    return { source, target, isReadOnly: options.split(',').includes('ro') }
-  }),
+  ...(Binds ?? []).map(parseBind),
 ]

@@ -1,7 +1,9 @@
 // What `up` has found out about the paths that a service mounts from its host.
+
 import * as v from 'valibot'
 import type { HostConfig } from '../../drivers/docker/container-types.ts'
 import { StringListSchema } from '../../lib/json-schemas.ts'
+import { parseBind } from '../container/parse-bind.ts'
 import type { ImageIdentity } from './image-identity.ts'
 
 export const ContentHashSchema = v.pipe(v.string(), v.regex(/^[0-9a-f]{32}$/))
@@ -70,8 +72,8 @@ export const isFetchOf = (description: string, identity: ImageIdentity): boolean
 
 export const listBindMounts = ({ Binds, Mounts = [] }: HostConfig) => [
   ...(Binds ?? []).map((bind) => {
-    const [source = '', target = '', options = ''] = bind.split(':')
-    return { source, target, isWritable: !options.split(',').includes('ro') }
+    const { source, target, isReadOnly } = parseBind(bind)
+    return { source, target, isWritable: !isReadOnly }
   }),
   ...Mounts.flatMap(({ Type, Source: source = '', Target: target, ReadOnly }) =>
     Type === 'bind' ? { source, target, isWritable: !ReadOnly } : [],
