@@ -139,7 +139,12 @@ describe('mounted files and folders, deployed over ssh', { skip: noLab() }, () =
     const { code, stderr } = await attempt(h2, MINE, 'up')
     assert.notEqual(code, 0)
     assert.match(stderr, /in place of \S+data\.old on h1, which has its data/)
-    await shell(h1, `cp -a ${DATA}.old ${DATA}; touch ${DATA}/restored`)
+    // As advised, also if Docker has made an empty folder there.
+    await shell(h1, `mkdir -p ${DATA}; mv -T ${DATA}.old ${DATA}`)
+    assert.doesNotMatch(await command(h2, MINE, 'up'), /replaced|in place of/)
+    assert.equal(await readRow(), 'written')
+
+    await shell(h1, `mv ${DATA} ${DATA}.old; cp -a ${DATA}.old ${DATA}; touch ${DATA}/restored`)
     assert.match(await command(h2, MINE, 'up'), /has been replaced since db started/)
     assert.match(await h1.docker('exec', 'shop-db-1', 'ls', '/data'), /restored/)
     assert.doesNotMatch(await command(h2, MINE, 'up'), /replaced|will update/)

@@ -74,6 +74,17 @@ describe('an archive from a container', () => {
     await assertUntouched()
   })
 
+  test('overwrites only its own names in an existing folder, and no folder with content', async (t) => {
+    const { target, unpack, assertUntouched } = await setUp(t)
+    await mkdir(join(target, 'copy/data'), { recursive: true })
+    const names = ['file', 'file.old', 'data/row'].map((name) => join(target, 'copy', name))
+    for (const name of names) await writeFile(name, 'old')
+    await assert.rejects(unpack(ROOT, { name: 'app/file' }, { name: 'app/data' }))
+    const contents = await Promise.all(names.map((name) => readFile(name, 'utf8')))
+    assert.deepEqual(contents, ['new', 'old', 'old'])
+    await assertUntouched()
+  })
+
   test('keeps modes, times and hard links, but no setuid bit and no device', async (t) => {
     const { target, skipped, unpack } = await setUp(t)
     const mtime = new Date('2020-01-01T00:00:00Z')
