@@ -144,7 +144,8 @@ describe('names and isolation on two hosts', { skip: noLab() }, () => {
     const lookUp = ['sh', '-c', 'getent hosts vault app | cut -d" " -f1']
     assert.equal(await inside('shop-vault-1', ...lookUp), `${own}\n${remote}`)
     const oneOff = ['compose', '-f', SHOP_FILE, 'run', '--rm', '-T', '--entrypoint=', 'vault']
-    assert.equal(await run(h1, ...oneOff, ...lookUp), `${own}\n${remote}`)
+    const [virtual] = await dig('shop-app-1', 'vault')
+    assert.equal(await run(h1, ...oneOff, ...lookUp), `${virtual}\n${remote}`)
   })
 
   test('an internal network has no way out', async () => {
