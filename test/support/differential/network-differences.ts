@@ -1,6 +1,7 @@
 // The differences that follow from networks that span hosts. A network that stays on one host, and
 // its containers, may differ from Compose's only in `Links`.
 import { isDeepStrictEqual } from 'node:util'
+import { toMappedIpv6 } from '../../../src/lib/ip.ts'
 import type { ComposeProject, ComposeService } from '../../../src/spec/compose/model.ts'
 import { canSpanHosts } from '../../../src/spec/compose/networks/network-definition.ts'
 import { replicaCount } from '../../../src/spec/compose/placement.ts'
@@ -21,6 +22,9 @@ const isRouted = ({ networks = {} }: ComposeService, project: ComposeProject): b
 const isRoutedSetting = (field: string, setting: string, project: ComposeProject): boolean =>
   spansHosts(project, new RegExp(`^Networks\\.(.+)\\.${setting}$`).exec(field)?.[1])
 
+const isOnlyInternal: typeof isRouted = (service, project) =>
+  Object.keys(service.networks ?? {}).every((key) => project.networks?.[key]?.internal)
+
 /** Such a container has its service's address, and so its names and ports, as under Compose. */
 const holdsAddress = (service: ComposeService): boolean =>
   replicaCount(service) === 1 &&
@@ -33,7 +37,10 @@ export const NETWORK_DIFFERENCES: readonly KnownDifference[] = [
     covers: ({ field, compose, serfnode }, service, project) =>
       field === 'HostConfig.Dns' &&
       isRouted(service, project) &&
-      isDeepStrictEqual(asList(serfnode).slice(1), asList(compose)),
+      isDeepStrictEqual(asList(serfnode).slice(1), [
+        ...asList(compose),
+        ...(isOnlyInternal(service, project) ? [toMappedIpv6(`${asList(serfnode)[0]}`)] : []),
+      ]),
   },
   {
     name: 'IPAMConfig',
