@@ -130,6 +130,51 @@ describe('sendAlert', () => {
     assert.equal(await sendAlert(url, REQUEST, limits), undefined)
   })
 
+  for (const [body, reason] of Object.entries({
+    'OK (not found)': /^it has no check with this URL/,
+    'OK (rate limited)\n': /too frequent/,
+    '{"ok":false,"msg":"Monitor SECRET not found or not active."}': /"ok": false; check the URL/,
+    'Webhook message delivery failed with error: SECRET': /could not deliver/,
+  }))
+    test(`takes a 200 for a failure if it says: ${body.trim()}`, async (t) => {
+      const { url } = await serve(t, (_, response) => {
+        response.write(body.slice(0, 3), () => response.end(body.slice(3)))
+      })
+      for (const request of [REQUEST, undefined]) {
+        const error = (await sendAlert(url, request, limits)) ?? 'sent'
+        assert.match(error, reason)
+        assert.doesNotMatch(error, /SECRET/)
+      }
+    })
+
+  test('takes a body that only contains such words for a success', async (t) => {
+    for (const body of [
+      'OK',
+      'not found',
+      'OK (not found) was the last line of its log',
+      '{"ok":true,"echo":{"ok":false,"text":"OK (not found)"}}',
+      'stored: Webhook message delivery failed',
+    ]) {
+      const { url } = await serve(t, (_, response) => response.end(body))
+      assert.equal(await sendAlert(url, REQUEST, limits), undefined, body)
+    }
+  })
+
+  test('reads only the start of an endless body, and takes one that is cut off', async (t) => {
+    let sentBytes = 0
+    const endless = await serve(t, (_, response) => {
+      const more = (error?: Error | null): void => {
+        sentBytes += 2 ** 16
+        if (!error) response.write(Buffer.alloc(2 ** 16), more)
+      }
+      more()
+    })
+    assert.equal(await sendAlert(endless.url, REQUEST, limits), undefined)
+    assert.ok(sentBytes < 2 ** 23, `${sentBytes} bytes`)
+    const cut = await serve(t, ({ socket }, response) => response.write('O', () => socket.end()))
+    assert.equal(await sendAlert(cut.url, REQUEST, limits), undefined)
+  })
+
   const failures: Record<string, RequestListener> = {
     'it answered 404': ({ url }, response) => response.writeHead(404, url).end(url),
     'it answered 307; redirects are not followed, so give the final URL': ({ url }, response) =>
