@@ -29,3 +29,6 @@ export class AcmeError extends SerfnodeError<AcmeErrorCode> {
 
 export const isAcmeProblem = (error: unknown, type: string): boolean =>
   error instanceof AcmeError && error.facts.type === type
+
+/** Let's Encrypt validates from several locations. This says that the first has succeeded, and others not. */
+export const SECONDARY_VALIDATION = 'During secondary validation: '

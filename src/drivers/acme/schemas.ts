@@ -40,13 +40,16 @@ export const OrderSchema = v.object({
   error: v.nullish(ProblemSchema),
 })
 
+const IpSchema = v.pipe(v.string(), v.ip())
+const RequestSchema = v.object({ hostname: v.optional(v.string()), addressUsed: IpSchema })
+
 const ChallengeSchema = v.object({
   type: v.string(),
   url: UrlSchema,
   status: StatusSchema,
   error: v.nullish(ProblemSchema),
   /** An extension of Let's Encrypt. */
-  validationRecord: v.fallback(v.array(v.object({ addressUsed: v.pipe(v.string(), v.ip()) })), []),
+  validationRecord: v.fallback(v.array(RequestSchema), []),
 })
 
 export const AuthorizationSchema = v.object({

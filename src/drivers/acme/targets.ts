@@ -1,5 +1,6 @@
 import { Resolver } from 'node:dns/promises'
-import type { AcmeError } from './errors.ts'
+import { isAddress } from '../../lib/ip.ts'
+import { type AcmeError, SECONDARY_VALIDATION } from './errors.ts'
 
 /**
  * Where a failed challenge has gone: the address that the authority tells, or else those that this
@@ -7,10 +8,11 @@ import type { AcmeError } from './errors.ts'
  */
 export const findTargets = async (
   name: string,
-  { facts }: AcmeError,
+  error: AcmeError,
   resolver = new Resolver({ timeout: 2_000, tries: 2 }),
 ): Promise<string[] | undefined> => {
-  if (facts.address) return [facts.address]
+  const told = findToldAddress(error)
+  if (told) return [told]
   const answers = await Promise.all(
     [resolver.resolve4(name), resolver.resolve6(name)].map((answer) =>
       answer.catch(({ code }) => (code === 'ENOTFOUND' || code === 'ENODATA' ? [] : undefined)),
@@ -18,4 +20,11 @@ export const findTargets = async (
   )
   const addresses = answers.flatMap((answer) => answer ?? [])
   return addresses.length === 0 && answers.includes(undefined) ? undefined : addresses
+}
+
+/** In a secondary validation, the record has the address that worked, and the detail the one that failed. */
+const findToldAddress = ({ message, facts }: AcmeError): string | undefined => {
+  if (!message.startsWith(SECONDARY_VALIDATION)) return facts.address
+  const [first = ''] = message.slice(SECONDARY_VALIDATION.length).split(': ')
+  return isAddress(first) ? first : undefined
 }
