@@ -36,9 +36,9 @@ const describeRoute = (route: NamedRoute): string =>
     .filter(Boolean)
     .join(', ')
 
-const toDnsSetting = ({ provider, environment, image }: AcmeDns): SettingView => ({
+const toDnsSetting = ({ provider, environment, image, resolvers }: AcmeDns): SettingView => ({
   kind: 'acme_dns',
   name: provider,
-  value: `with ${Object.keys(environment).sort().join(', ') || 'no variables'}${image ? `, in ${image}` : ''}`,
+  value: `with ${Object.keys(environment).sort().join(', ') || 'no variables'}${image ? `, in ${image}` : ''}${resolvers?.length ? `, resolvers ${resolvers.join(' ')}` : ''}`,
   hash: stableHash(environment),
 })

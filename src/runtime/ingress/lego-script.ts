@@ -2,9 +2,10 @@
 import type { KeyObject } from 'node:crypto'
 import { shellQuote } from '../../lib/strings.ts'
 import { toPem } from '../../lib/x509.ts'
+import type { AcmeDns } from '../../spec/ingress/acme-dns.ts'
 
 export type LegoOrder = {
-  dns: { provider: string; environment: Readonly<Record<string, string>>; image?: string }
+  dns: AcmeDns
   /** The URL of the ACME directory, and the PEM of the authority that has signed its server. */
   directory: string
   ca?: string | undefined
@@ -36,6 +37,7 @@ export const toLegoInput = (order: LegoOrder, timeoutMs: number): string => {
   const variables = { HOME: '/tmp', ...dns.environment, LEGO_CA_CERTIFICATES: ca ? 'ca.pem' : '' }
   const assignments = Object.entries(variables).map(([name, value]) => `${name}=${value}`)
   const flags = [`--server=${directory.href}`, `--email=${ACCOUNT}`, `--dns=${dns.provider}`]
+  for (const resolver of dns.resolvers ?? []) flags.push(`--dns.resolvers=${resolver}`)
   const script = [
     'set -e; umask 077; cd /tmp; exec 3<&0',
     `mkdir -p ${shellQuote(`${account}/keys`)}`,

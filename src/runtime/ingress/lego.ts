@@ -1,13 +1,14 @@
 // Orders one certificate by DNS-01, in a container of lego. The account's key and the credentials go
 // through its standard input into memory, so neither `docker inspect` nor a disk has them.
 import { text } from 'node:stream/consumers'
+import { AcmeError } from '../../drivers/acme/errors.ts'
 import { type Docker, isDockerError } from '../../drivers/docker/client.ts'
 import { removeHelper } from '../../drivers/docker/helpers/lifecycle.ts'
 import { describeError, SerfnodeError } from '../../lib/errors.ts'
 import { deadlineSignal } from '../../lib/time.ts'
 import { startAttachedHelper } from '../attached-helper.ts'
 import { LABEL } from '../labels.ts'
-import { describeLegoFailure } from './lego-failure.ts'
+import { adviseOnResolvers, describeLegoFailure, readRateLimit } from './lego-failure.ts'
 import { LEGO_COMMAND, type LegoOrder, toLegoInput } from './lego-script.ts'
 
 /** Its message has no credentials. */
@@ -35,14 +36,21 @@ export const orderWithLego = async (options: LegoOptions): Promise<string> => {
     input.write(toLegoInput(options, timeoutMs))
     const result = await text(output).finally(close)
     if (result.trimStart().startsWith('-----BEGIN CERTIFICATE-----')) return result.trimStart()
-    throw new LegoError('failed', `${operation}: ${describeLegoFailure(result, dns.environment)}`)
+    throw toOrderError(operation, describeLegoFailure(result, dns.environment), dns.resolvers)
   } catch (error) {
-    if (error instanceof LegoError || options.signal.aborted) throw error
+    if (error instanceof LegoError || error instanceof AcmeError || options.signal.aborted)
+      throw error
     const reason = signal.aborted
       ? `lego did not finish within ${timeoutMs / 1000} s`
       : describeLegoFailure(describeError(error), dns.environment)
     throw new LegoError(signal.aborted ? 'timeout' : 'failed', `${operation}: ${reason}`)
   }
+}
+
+export const toOrderError = (operation: string, reason: string, resolvers?: readonly string[]) => {
+  const facts = readRateLimit(reason, Date.now())
+  if (facts) return new AcmeError('refused', `${operation}: ${reason}`, { facts })
+  return new LegoError('failed', `${operation}: ${reason}${adviseOnResolvers(reason, resolvers)}`)
 }
 
 const startLego = (docker: Docker, image: string, signal: AbortSignal) => {

@@ -79,7 +79,7 @@ const readProjectSettings = (table: Table, project: string): ProjectSettings => 
           record.routes.map(({ earlierPorts: _, ...route }) => route),
         ]),
       ),
-    acme_dns: dns && [dns.provider, dns.environment, dns.image],
+    acme_dns: dns && [dns.provider, dns.environment, dns.image, dns.resolvers],
   }
 }
 

@@ -53,4 +53,5 @@ export type ComposeAcmeDns = {
   provider: string
   environment?: Record<string, string>
   image?: string
+  resolvers?: string[]
 }

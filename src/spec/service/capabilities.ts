@@ -81,6 +81,9 @@ export const DRAINS_CAPABILITY = 'drains'
 /** The host runs the proxy for `x-serfnode.ingress`, and orders certificates. */
 export const INGRESS_CAPABILITY = 'ingress'
 
+/** The host gives `acme_dns.resolvers` to lego. */
+export const RESOLVERS_CAPABILITY = 'acme-resolvers'
+
 /** The host knows the setting `missing_variables`. */
 export const VARIABLES_CAPABILITY = 'missing-variables'
 
@@ -140,6 +143,7 @@ const CAPABILITIES: Readonly<Record<string, Capability>> = {
   [ADDRESS_CAPABILITY]: { feature: 'choosing the address of a host', isNeededBy: () => false },
   [UPGRADE_CAPABILITY]: { feature: 'waiting for an upgrade', isNeededBy: () => false },
   [INGRESS_CAPABILITY]: { feature: 'x-serfnode.ingress', isNeededBy: isSystemSpec },
+  [RESOLVERS_CAPABILITY]: { feature: 'x-serfnode.acme_dns.resolvers', isNeededBy: () => false },
   [DRAINS_CAPABILITY]: { feature: 'confirming a drain', isNeededBy: () => false },
   [VARIABLES_CAPABILITY]: { feature: 'missing_variables', isNeededBy: () => false },
   templates: {

@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { describeLegoFailure } from '../../../src/runtime/ingress/lego-failure.ts'
+import {
+  adviseOnResolvers,
+  describeLegoFailure,
+  readRateLimit,
+} from '../../../src/runtime/ingress/lego-failure.ts'
 
 const ENVIRONMENT = { TOKEN: 'a"b c/d', TOKENS: 'a.org:first-token,b.org:second-token', TTL: '40' }
 
@@ -25,6 +29,29 @@ describe('a failure of lego', () => {
       assert.equal(describeLegoFailure(text, ENVIRONMENT), expected)
     })
   }
+
+  test('names the resolvers if a lookup has failed, and not otherwise', () => {
+    for (const reason of [
+      'cloudflare: could not find zone for domain "a.org"',
+      'time limit exceeded: last error: NS ns.lan. returned NXDOMAIN for _acme-challenge.a.org.',
+      'propagation: time limit exceeded: last error: DNS call error',
+    ]) {
+      assert.match(adviseOnResolvers(reason), /set x-serfnode\.acme_dns\.resolvers/)
+      assert.match(
+        adviseOnResolvers(reason, ['192.0.2.1']),
+        /reach x-serfnode\.acme_dns\.resolvers/,
+      )
+    }
+    assert.equal(adviseOnResolvers('cloudflare: some credentials information are missing'), '')
+  })
+
+  test('tells a rate limit, and its end', () => {
+    const limit = 'acme: error: 429 :: urn:ietf:params:acme:error:rateLimited :: too many'
+    const read = (reason: string) => readRateLimit(reason, Date.UTC(2027, 0, 1))
+    assert.equal(read(`${limit}, retry after 2027-01-01 00:02:00 UTC: see`)?.retryAfterMs, 120_000)
+    assert.deepEqual(read(limit), { type: 'rateLimited', retryAfterMs: undefined })
+    assert.equal(read('hetzner: 429 rate limited'), undefined)
+  })
 
   test('is shortened without leaving the start of a credential', () => {
     assert.match(describeLegoFailure(`${'x'.repeat(395)}first-token`, ENVIRONMENT), /x\$TOKE$/)

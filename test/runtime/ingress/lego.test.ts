@@ -16,6 +16,7 @@ import { docker as cli } from '../../support/docker.ts'
 import { untilEqual, untilMatch } from '../../support/eventually.ts'
 import { buildLego, DNS_TOKEN, LEGO_STAND_IN, pebbleDns } from '../../support/lego.ts'
 import { type Pebble, startPebble } from '../../support/pebble.ts'
+import { startSplitDns } from '../../support/split-dns.ts'
 
 const HELPER_LABEL = 'io.serfnode.helper=lego'
 
@@ -55,6 +56,24 @@ describe('an order through lego', () => {
       assert.match(checkChain(chain, { name, key, nowMs: Date.now() }), /END.*BEGIN/s)
     })
   }
+
+  test('needs resolvers beside an inner zone of the same name, and says so', async (t) => {
+    const { inner, outer } = await startSplitDns(t, pebble)
+    const createContainer: Docker['createContainer'] = (name, config) =>
+      docker.createContainer(name, {
+        ...config,
+        HostConfig: { ...config.HostConfig, Dns: [inner] },
+      })
+    const order = {
+      ...toOrder({ TEST_RESOLVER: '', EXEC_PROPAGATION_TIMEOUT: '5' }),
+      docker: { ...docker, createContainer },
+    }
+    await assert.rejects(orderWithLego(order), {
+      message: /ns\.inner\.test.*; if .* set x-serfnode\.acme_dns\.resolvers to a public resolver$/,
+    })
+    const chain = await orderWithLego({ ...order, dns: { ...order.dns, resolvers: [outer] } })
+    checkChain(chain, { name: '*.shop.test', key, nowMs: Date.now() })
+  })
 
   test('opens no account for a key that the authority does not know', async () => {
     const order = { ...toOrder(), accountKey: createPrivateKey(key) }

@@ -100,3 +100,21 @@ test('a mistake in x-serfnode.acme_dns is reported without its values', async ()
   ])
     await refuses(loadProject(`x-serfnode: { acme_dns: { ${keys} } }\n${fileWith('a.test')}`), '1:')
 })
+
+test('the resolvers of x-serfnode.acme_dns are addresses with an optional port', async () => {
+  const load = (list: string[]) =>
+    loadProject(
+      `x-serfnode: { acme_dns: { provider: a, resolvers: ${JSON.stringify(list)} } }\n${fileWith('a.test')}`,
+    )
+  const valid = ['192.0.2.1', '192.0.2.1:65535', '2001:db8::1', '[2001:db8::1]:53']
+  assert.deepEqual((await load(valid))['x-serfnode']?.acme_dns?.resolvers, valid)
+  for (const text of [
+    'a.org',
+    '--help',
+    '192.0.2.1:0',
+    '192.0.2.1:65536',
+    '[192.0.2.1]:53',
+    '::1,::2',
+  ])
+    await refuses(load([text]), '1:.*the address of a DNS resolver')
+})

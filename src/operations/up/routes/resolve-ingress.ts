@@ -11,10 +11,14 @@ import type { IngressRequest, RouteProblem } from '../../../spec/ingress/ingress
 import { planRoutes } from '../../../spec/ingress/plan-routes.ts'
 import { parseIngressSettings } from '../../../spec/ingress/settings.ts'
 import { INGRESS_PROJECT } from '../../../spec/ingress/system-project.ts'
-import { INGRESS_CAPABILITY } from '../../../spec/service/capabilities.ts'
+import { INGRESS_CAPABILITY, RESOLVERS_CAPABILITY } from '../../../spec/service/capabilities.ts'
 import { PENDING_PORT } from '../../../views/route-settings.ts'
 import { PENDING_IMAGE_ID } from '../../dry-run/image-recorder.ts'
-import { describeUpdates, findHostsWithout } from '../../hosts/check-capabilities.ts'
+import {
+  checkProjectSupport,
+  describeUpdates,
+  findHostsWithout,
+} from '../../hosts/check-capabilities.ts'
 import type { ClusterConnection } from '../../images/cluster-images.ts'
 import type { Specs } from '../adjust-specs.ts'
 import { throwIfAny } from '../checks.ts'
@@ -51,6 +55,8 @@ export const resolveIngress = async (
     throw new CommandError('conflict', message, { hint: describeUpdates([own]) })
   }
   const ingress = { routes: withPorts(project, declared, specs), ...readDns(project) }
+  const isUsed = Boolean(ingress.acme_dns?.resolvers?.length)
+  checkProjectSupport({ capability: RESOLVERS_CAPABILITY, isUsed }, cluster, project.name)
   const warnings = Object.entries(ingress.acme_dns?.environment ?? {}).flatMap(([name, value]) =>
     value ? [] : `x-serfnode.acme_dns.environment.${name} is empty; is its variable set?`,
   )

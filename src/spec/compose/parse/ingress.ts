@@ -6,6 +6,7 @@ import {
   DNS_IMAGE_PATTERN,
   DNS_PROVIDER_PATTERN,
   DnsEnvironmentSchema,
+  isDnsResolver,
 } from '../../ingress/acme-dns.ts'
 import { parseRouteUrl } from '../../ingress/route-url.ts'
 import { routeUrl } from '../../ingress/routes.ts'
@@ -109,12 +110,18 @@ const environment = ({ lookup }: ParseContext): ValueParser<Record<string, strin
   },
 })
 
+const resolver = scalar({
+  expected: 'the address of a DNS resolver, such as 9.9.9.9 or 192.0.2.1:5353',
+  parse: (text) => (isDnsResolver(text) ? text : undefined),
+})
+
 export const acmeDns = (context: ParseContext): ValueParser<ComposeAcmeDns> =>
   struct<ComposeAcmeDns>(
     {
       provider: matching("lego's code of a DNS provider, such as cloudflare", DNS_PROVIDER_PATTERN),
       environment: environment(context),
       image: unlessBlank(matching('the name of an image', DNS_IMAGE_PATTERN)),
+      resolvers: setOf(resolver),
     },
     { required: ['provider'] },
   )

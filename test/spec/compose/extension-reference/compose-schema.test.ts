@@ -28,7 +28,7 @@ top level:
       heartbeat: https://example.com/d
       heartbeat_interval: 1m
       resolve_after: 2m
-    acme_dns: { provider: cloudflare, environment: { TOKEN: a }, image: lego }
+    acme_dns: { provider: cloudflare, environment: { TOKEN: a }, image: lego, resolvers: [192.0.2.1] }
   - { restart_unhealthy: never, acme_dns: { provider: exec, environment: [A=b] } }
 service:
   - on_cut: both
