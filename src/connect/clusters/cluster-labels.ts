@@ -2,12 +2,10 @@
 // store and replicate those, and only the control socket may write them.
 
 import type { SshAddress } from '../../drivers/docker/endpoint/ssh-args.ts'
-import { CLUSTER_LABEL } from '../../spec/compose/cluster-name.ts'
+import { CLUSTER_LABEL, LOGIN_LABEL } from '../../spec/compose/cluster-name.ts'
 import { UPGRADE_LABEL } from '../../spec/service/capabilities.ts'
 import type { HostView } from '../../views/placement-view.ts'
 import { parseLogin } from './ssh-logins.ts'
-
-export const LOGIN_LABEL = 'serfnode.ssh'
 
 export const findRecordedLogin = ({ labels }: Pick<HostView, 'labels'>): SshAddress | undefined =>
   parseLogin(labels[LOGIN_LABEL])

@@ -1,6 +1,5 @@
 // Records and finds the ssh logins of a cluster's hosts.
 import type { HostClient } from '../../connect/api/host-client.ts'
-import { LOGIN_LABEL } from '../../connect/clusters/cluster-labels.ts'
 import { learnHosts } from '../../connect/clusters/learn-hosts.ts'
 import { readRoster } from '../../connect/clusters/read-roster.ts'
 import { formatLogin, parseLogin } from '../../connect/clusters/ssh-logins.ts'
@@ -13,6 +12,7 @@ import {
   CLUSTER_LABEL,
   findClusterIdentity,
   formatClusterLabel,
+  LOGIN_LABEL,
 } from '../../spec/compose/cluster-name.ts'
 import { labelHost } from './name-cluster.ts'
 import { findRemembered, type TypedLogin } from './remember-cluster.ts'

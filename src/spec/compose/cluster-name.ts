@@ -9,6 +9,8 @@ export const isClusterName = (name: string): boolean =>
 /** `NAME/ID`, on every host, so that it outlives any of them. */
 export const CLUSTER_LABEL = 'serfnode.cluster'
 
+export const LOGIN_LABEL = 'serfnode.ssh'
+
 /** `id` is random and public. It tells two clusters of one name apart. */
 export type ClusterIdentity = { name: string; id: string }
 

@@ -1,9 +1,11 @@
 // Turns the error of an order into its cause and the next step. Pure.
-import { AcmeError } from '../../../drivers/acme/errors.ts'
+import { AcmeError, SECONDARY_VALIDATION } from '../../../drivers/acme/errors.ts'
 import { describeError } from '../../../lib/errors.ts'
+import { isAddress, normalizeIp } from '../../../lib/ip.ts'
 import { HOUR_MS } from '../../../policies/certificates/limits.ts'
 import type { FailedOrder } from '../../../policies/certificates/order-records.ts'
 import type { HostProxy } from '../../../scheduler/ingress/proxies.ts'
+import { LOGIN_LABEL } from '../../../spec/compose/cluster-name.ts'
 import type { IngressSettings } from '../../../spec/ingress/settings.ts'
 
 export type FailureFacts = {
@@ -12,9 +14,13 @@ export type FailureFacts = {
   orderer: string
   /** Where DNS points. Undefined if that is unknown. */
   addresses: readonly string[] | undefined
-  /** `state` is that of the host's proxy. */
-  hosts: readonly { name: string; address: string | undefined; state: HostProxy['state'] }[]
+  hosts: readonly HostFacts[]
   settings: Pick<IngressSettings, 'ports' | 'floatingAddress'>
+}
+
+type HostFacts = Pick<HostProxy, 'name' | 'state'> & {
+  address: string | undefined
+  labels?: Readonly<Record<string, string>> | undefined
 }
 
 export const explainFailure = (error: unknown, facts: FailureFacts): FailedOrder => {
@@ -44,47 +50,57 @@ const findCause = (error: AcmeError, facts: FailureFacts): string | undefined =>
   if (code === 'unreachable')
     return `${orderer} cannot reach the authority; check acme_directory and its outgoing connections`
   if (code === 'bad-answer') return 'check acme_directory'
-  return code === 'validation' ? explainValidation(type, facts) : undefined
+  return code === 'validation' ? explainValidation(error, facts) : undefined
 }
 
 const MAX_ADDRESSES = 6
 
-const explainValidation = (type: string | undefined, facts: FailureFacts): string => {
-  const { name, addresses, settings } = facts
+const explainValidation = (error: AcmeError, facts: FailureFacts): string => {
+  const [{ type }, { name, addresses, settings }] = [error.facts, facts]
   if (addresses?.length === 0)
     return `${name} has no DNS record; add an A record that points to a host`
   if (type === 'dns')
     return `the authority finds no usable address for ${name}; check its public DNS records`
   const port = settings.ports.http === 80 ? 'port 80' : `port ${settings.ports.http}`
-  const advice =
-    type === 'connection'
+  const advice = error.message.startsWith(SECONDARY_VALIDATION)
+    ? `only some of the authority's locations get through; open port 80 to all countries and networks`
+    : type === 'connection'
       ? `port 80 is closed to the authority; let it through to ${port} of the hosts`
       : `something else answers on port 80; forward it to ${port} of the hosts`
   if (!addresses) return `check the DNS records of ${name}; if they are right, ${advice}`
   const targets = addresses.map((address) => describeTarget(address, port, facts))
-  const wrong = targets.find(({ step }) => step)
+  const wrong =
+    targets.find(({ step, isGuess }) => step && !isGuess) ?? targets.find(({ step }) => step)
   if (wrong) return `${name} points to ${wrong.text}; ${wrong.step}`
   const texts = targets.slice(0, MAX_ADDRESSES).map(({ text }) => text)
   return `${name} points to ${texts.join(' and ')}, but ${advice}`
 }
 
-/** `step` is present if the address explains the failure. */
+/** `step` is present if the address explains the failure, or with `isGuess` may explain it. */
 const describeTarget = (
   address: string,
   port: string,
   { hosts, settings }: FailureFacts,
-): { text: string; step?: string } => {
+): { text: string; step?: string; isGuess?: true } => {
   if (address === settings.floatingAddress) return { text: `the floating address ${address}` }
-  const host = hosts.find((each) => each.address === address)
-  // Behind NAT or a load balancer, no host knows the address by which it is reached.
-  if (!host)
+  const [host, other] = hosts.filter((each) => listAddresses(each).includes(normalizeIp(address)))
+  // Behind NAT or a load balancer, hosts share an address, or do not know it.
+  if (!host || other)
     return {
       text: `${address}, which is not known as a host of this cluster`,
       step: `correct the DNS record, or let port 80 of that address through to ${port} of a host`,
+      isGuess: true,
     }
   const text = `${host.name} at ${address}`
   if (host.state === 'unreachable')
     return { text: `${text}, which is down`, step: 'start it, or remove its DNS record' }
   if (host.state === 'current' || host.state === 'outdated') return { text }
   return { text: `${text}, whose proxy does not work`, step: 'see serfnode ingress' }
+}
+
+/** A login is `[USER@]HOST[:PORT]`. One with a name is of no use, since that may be the site's own. */
+const listAddresses = ({ address, labels = {} }: HostFacts): string[] => {
+  const login = /^(?:.*@)?(?:\[(.+)\]|([^:]+))(?::\d+)?$/.exec(labels[LOGIN_LABEL] ?? '')
+  const texts = [address, labels['public_address'], login?.[1] ?? login?.[2]]
+  return texts.flatMap((text) => (text && isAddress(text) ? normalizeIp(text) : []))
 }

@@ -25,6 +25,7 @@ export const createHostCertificates = (context: PolicyContext) => {
     const hosts = listProxies(table, view).map((proxy) => ({
       ...proxy,
       address: members.find(({ id }) => id === view.state.hosts.get(proxy.host)?.member)?.addr,
+      labels: view.state.hostSpecs.get(proxy.host)?.labels,
     }))
     const [orderer, settings] = [hostName(view.state, self), readIngressSettings(table)]
     return explainFailure(error, { name, orderer, addresses, hosts, settings })
