@@ -20,6 +20,7 @@ import { markNewCluster } from '../scheduler/missing-variables.ts'
 import { placeOneOff } from '../scheduler/place-one-off.ts'
 import { setProjectHandlers } from '../scheduler/project-handlers.ts'
 import { rebalance } from '../scheduler/rebalance.ts'
+import { orderFailureCodec } from '../scheduler/records/kinds.ts'
 import { readDeploys, trimDeploys } from '../scheduler/releases/deploys.ts'
 import { revertServices, rollbackService } from '../scheduler/releases/roll-back.ts'
 import { simulate } from '../scheduler/simulate.ts'
@@ -104,6 +105,14 @@ export const createProjectActions = ({
     await updateState((table, current) => acceptRestoredVolumes(table, current, project))
   }
 
+  /** It follows the edit of the `up`, and so sees its routes. */
+  const repeatFailedOrders = async (project: string, services: string[]): Promise<void> => {
+    const { host } = await awaitHost(true)
+    if (!host.table.records().some(({ key }) => key.startsWith(orderFailureCodec.prefix))) return
+    const { requestOrders } = await import('../policies/certificates/request-orders.ts')
+    await updateState((table, { state }) => requestOrders(table, state, { project, services }))
+  }
+
   return {
     up: async (project, services, { handlers, alerts, ingress, removed, ...update }) => {
       const [name, spec] = [checkProjectName(project), parseProjectSpec(services)]
@@ -115,7 +124,7 @@ export const createProjectActions = ({
       const routeEdits = concernsIngress((await awaitHost(true)).host.table, ingress)
         ? await import('../scheduler/ingress/route-edits.ts')
         : undefined
-      return updateState((table, view) =>
+      const released = await updateState((table, view) =>
         recordDeploy(table, view, { ...update, project: name, removed }, (deploy) => {
           markNewCluster(table, view.state)
           dropUnusedRoutes(table, name)
@@ -132,6 +141,8 @@ export const createProjectActions = ({
           return releases
         }),
       )
+      if (routeEdits) await repeatFailedOrders(name, Object.keys(spec.services))
+      return released
     },
     preview: async (project, { services, replicas = {}, ingress, ...request }) => {
       const [name, spec] = [checkProjectName(project), parseProjectSpec(services)]

@@ -90,6 +90,7 @@ const toCertificateView = ({
       reason: failure.reason,
       count: failure.count,
       next_attempt: toTime(failure.retryAt),
+      ...(failure.retry && { retry: failure.retry }),
     },
   }),
 })

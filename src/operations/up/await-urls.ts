@@ -6,8 +6,8 @@ import { createProgress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { pause } from '../../lib/time.ts'
 import { INGRESS_PROJECT } from '../../spec/ingress/system-project.ts'
-import type { IngressView, ProxyView, UrlView } from '../../views/ingress-view.ts'
-import { formatList } from '../../views/text/format.ts'
+import type { CertificateView, IngressView, ProxyView, UrlView } from '../../views/ingress-view.ts'
+import { formatList, formatUtc } from '../../views/text/format.ts'
 import {
   describeOrderFailure,
   describeProxy,
@@ -40,6 +40,8 @@ type UrlRequest = {
   project: string
   services: readonly string[]
   limits: typeof URL_LIMITS
+  /** From before this `up`. */
+  before?: IngressView | undefined
 }
 
 type WaitContext = Pick<OperationContext, 'err' | 'signal'>
@@ -63,7 +65,7 @@ export const awaitUrls = async (
   const failed = last.proxies.filter(hasFailed)
   if (failed.length > 0) throw toProxyError(project, failed)
   assertNotTaken(last.urls)
-  for (const warning of listWarnings(last)) warn(context.err, printable(warning))
+  for (const warning of listWarnings(last, request.before)) warn(context.err, printable(warning))
   return last.urls
 }
 
@@ -121,9 +123,12 @@ const createProxyCheck = (project: string, limits: UrlRequest['limits']): Check 
   }
 }
 
-/** A first certificate has to be issued, and then loaded. */
+/** A first certificate, or that of a repeated order, has to be issued and then loaded. */
 const findAwaited = ({ urls, proxies }: IngressView): string | false => {
-  const pending = urls.filter(({ certificate }) => certificate?.state === 'pending')
+  const pending = urls.filter(
+    ({ certificate }) =>
+      certificate?.state === 'pending' || certificate?.failure?.retry === 'running',
+  )
   if (pending.length > 0) return `the certificate of ${listNames(pending)}`
   const behind = proxies.filter((proxy) => isLive(proxy) && proxy.state !== 'current')
   return behind.length > 0 && `the proxy on ${listNames(behind)}`
@@ -150,12 +155,24 @@ const assertNotTaken = (urls: readonly UrlView[]): void => {
   })
 }
 
-const listWarnings = ({ urls, proxies }: IngressView): Set<string> =>
+const listWarnings = ({ urls, proxies }: IngressView, before?: IngressView): Set<string> =>
   new Set([
     ...proxies.filter(({ state }) => state !== 'current').map(describeProxy),
     ...urls.flatMap(({ name, certificate }) => {
       if (!certificate || (certificate.state === 'valid' && !certificate.failure)) return []
-      const failure = describeOrderFailure(certificate) ?? 'see: serfnode ingress'
+      const earlier = before?.urls.find((url) => url.name === name)?.certificate
+      const failure = describeOrder(certificate, earlier) ?? 'see: serfnode ingress'
       return `${name}: ${formatCertificate(certificate)}; ${failure}`
     }),
   ])
+
+/** A failure from before this `up` is not its result. */
+const describeOrder = (certificate: CertificateView, earlier: CertificateView | undefined) => {
+  const { failure } = certificate
+  if (!failure) return undefined
+  if (failure.retry === 'running') return 'a new order is under way; see: serfnode ingress'
+  // An older node repeats no order for an `up`.
+  if (!failure.retry && failure.count !== earlier?.failure?.count)
+    return describeOrderFailure(certificate)
+  return `no new order before ${formatUtc(failure.next_attempt)}, to stay within the authority's limits; the hosts make it by themselves; for the earlier failure, see: serfnode ingress`
+}

@@ -19,7 +19,8 @@ export const confirmUrls = async (
   if (start === false || !(hasRoutes || hadRoutes)) return []
   const { awaitUrls, chooseLimits } = await import('./await-urls.ts')
   const limits = chooseLimits(cluster.ingress, waitTimeout)
-  const urls = await awaitUrls({ host, project: project.name, services, limits }, context)
+  const request = { host, project: project.name, services, limits, before: cluster.ingress }
+  const urls = await awaitUrls(request, context)
   await checkListening(up, waitTimeout, context)
   return urls
 }

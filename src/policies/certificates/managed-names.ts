@@ -25,10 +25,11 @@ export type ManagedName = Omit<HttpsName, 'route'> & {
   setup: string
 }
 
+/** Without `secret`, no certificate counts as exposed. */
 export const listManagedNames = (
   table: Table,
   state: ClusterState,
-  secret: SecretIdentity,
+  secret?: SecretIdentity,
 ): ManagedName[] => {
   const [{ acmeCa, acmeEmail }, root] = [readIngressSettings(table), readLocalRoot(table)]
   const settings = stableHash([acmeCa, acmeEmail])
@@ -39,7 +40,7 @@ export const listManagedNames = (
       const setup = dns ? stableHash([settings, dns]) : settings
       const method = name.issuer === LOCAL_ISSUER ? 'local' : dns ? 'dns-01' : 'http-01'
       const current = name.issued.find(
-        (each) => isIssuedBy(each, name.issuer, root) && !isExposed(each, secret),
+        (each) => isIssuedBy(each, name.issuer, root) && !(secret && isExposed(each, secret)),
       )
       return { ...name, method, dns, setup, current }
     },

@@ -9,7 +9,13 @@ import {
   orderBudgetCodec,
   orderFailureCodec,
 } from '../../scheduler/records/kinds.ts'
-import { failurePauseMs, ORDER_BURST, ORDER_LIMITS, spendBudget } from './limits.ts'
+import {
+  failurePauseMs,
+  listFailureTimes,
+  ORDER_BURST,
+  ORDER_LIMITS,
+  spendBudget,
+} from './limits.ts'
 import type { ManagedName } from './managed-names.ts'
 import { chooseRenewalTime } from './renewal.ts'
 
@@ -46,6 +52,7 @@ export const recordStart = (
     host,
     setup,
     orderingUntil,
+    ...(failure && { earlier: listFailureTimes(failure) }),
   })
   spend(table, 1)
 }
@@ -64,6 +71,7 @@ export const recordFailure = (
     retryAt: at + failurePauseMs(count, retryAfterMs),
     issuer,
     host,
+    ...(failure && { earlier: listFailureTimes(failure) }),
   }
   putRecord(
     table,

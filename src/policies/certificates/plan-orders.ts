@@ -84,7 +84,8 @@ const isBackoffOver = (
   if (!failure) return true
   if (failure.orderingUntil !== undefined) return false
   if ((failure.setup ?? setup) !== setup) return true
-  return hasWaited(`pause ${name} ${failure.at}`, failure.retryAt - Math.max(clock, failure.at))
+  const { at, retryAt, requestedFor = retryAt } = failure
+  return hasWaited(`pause ${name} ${at}`, requestedFor - Math.max(clock, at))
 }
 
 /** Proxies that were current once have the name, even if other certificates have outdated them since. */

@@ -34,6 +34,10 @@ export const OrderFailureSchema = v.object({
   orderingUntil: v.optional(UnixTimeSchema),
   /** A digest of the order's settings. If present, a change of them ends the wait. */
   setup: v.optional(v.string()),
+  /** When the last failures before this order were, the newest first. Releases before 1.11 drop it. */
+  earlier: v.optional(v.array(UnixTimeSchema)),
+  /** The time of the attempt that an `up` has asked for. Releases before 1.11 wait until `retryAt`. */
+  requestedFor: v.optional(UnixTimeSchema),
 })
 
 export type OrderFailure = v.InferOutput<typeof OrderFailureSchema>

@@ -25,7 +25,11 @@ export type CertificateStatus = {
   state: 'pending' | 'failed' | 'valid' | 'expiring' | 'expired'
   notAfter: number | undefined
   renewAt: number | undefined
-  failure: Pick<OrderFailure, 'reason' | 'count' | 'at' | 'retryAt'> | undefined
+  failure: FailureStatus | undefined
+}
+
+type FailureStatus = Pick<OrderFailure, 'reason' | 'count' | 'at' | 'retryAt'> & {
+  retry?: 'running' | 'waiting'
 }
 
 /** By name. An expired one is served while there is no other: a browser then says what is wrong. */
@@ -131,13 +135,16 @@ const toStatus = (
     state: validity ? judgeValidity(validity, nowMs) : own || failed ? 'failed' : 'pending',
     notAfter: validity?.notAfter,
     renewAt: own ? undefined : served?.renewAt,
-    failure: failed && {
-      reason: failed.reason,
-      count: failed.count,
-      at: failed.at,
-      retryAt: failed.retryAt,
-    },
+    failure: failed && toFailureStatus(failed, nowMs),
   }
+}
+
+const toFailureStatus = (failure: OrderFailure, nowMs: number): FailureStatus => {
+  const { reason, count, at, retryAt, requestedFor, orderingUntil } = failure
+  const status = { reason, count, at, retryAt: requestedFor ?? retryAt }
+  if (orderingUntil !== undefined) return { ...status, retry: 'running' }
+  if (requestedFor === undefined) return status
+  return { ...status, retry: requestedFor <= nowMs ? 'running' : 'waiting' }
 }
 
 const MAX_WARNING_MS = 21 * 86_400_000

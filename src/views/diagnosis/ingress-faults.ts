@@ -98,7 +98,7 @@ const findFailedOrder: UrlRule = (urls) => {
     summary: `the certificate of ${listNames(failing)} could not be ${certificate.expires ? 'renewed' : 'issued'}`,
     detail: describeOrderFailure(certificate),
     steps: [
-      { text: 'correct the cause, such as a DNS record or a firewall; the hosts keep trying' },
+      { text: 'correct the cause, such as DNS or a firewall, then', command: 'serfnode up' },
       { text: 'see each name, and its next attempt', command: 'serfnode ingress' },
     ],
   }

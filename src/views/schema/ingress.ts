@@ -18,8 +18,13 @@ const CertificateStatusSchema = v.strictObject({
   renews: v.optional(TimestampSchema),
   failure: v.optional(
     described(
-      v.strictObject({ reason: v.string(), count: CountSchema, next_attempt: TimestampSchema }),
-      'The last `count` orders or renewals have failed.',
+      v.strictObject({
+        reason: v.string(),
+        count: CountSchema,
+        next_attempt: TimestampSchema,
+        retry: v.optional(v.picklist(['running', 'waiting'])),
+      }),
+      'The last `count` orders or renewals have failed. `retry` is `running` once a new one is due, and `waiting` while a limit delays one that `up` has asked for.',
     ),
   ),
 })

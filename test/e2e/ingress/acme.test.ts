@@ -1,6 +1,7 @@
 // @test tier=proof needs=docker,pebble,chromium,certutil
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
+import type { IngressView } from '../../../src/views/ingress-view.ts'
 import { openBrowser } from '../../support/browser.ts'
 import { untilEqual, untilMatch } from '../../support/eventually.ts'
 import { echoing, trustLocalRoot } from '../../support/ingress.ts'
@@ -94,6 +95,38 @@ describe('three hosts and an ACME authority', { skip: noLab() }, () => {
       new RegExp(`wrong.example.test points to ${outside.address}, which is not known as a host`),
     )
     await untilMatch(ps, /missing.example.test has no DNS record/)
+  })
+
+  test('after DNS is corrected, an up that changes nothing gets the certificate', async () => {
+    const wrong = 'wrong.example.test'
+    const repeatUp = () => runForMessages(hosts[0], 'up', '-f', SHOP_FILE)
+    const countFailures = async (): Promise<number[]> => {
+      const { urls }: IngressView = JSON.parse(await run(hosts[0], 'ingress', '--json'))
+      return urls.flatMap(({ certificate }) => certificate?.failure?.count ?? [])
+    }
+    // The next attempt is then five minutes away, and the turn of another host.
+    await untilEqual(countFailures, [2, 2])
+    await pebble.point(wrong, hosts[1].address)
+    // The other name gets a new fault: its host's public address leads nowhere.
+    await pebble.point('missing.example.test', outside.address)
+    await run(hosts[0], 'host', 'label', hosts[1].name, `public_address=${outside.address}`)
+    const first = await repeatUp()
+    assert.doesNotMatch(first, /warning: wrong/)
+    assert.match(
+      first,
+      RegExp(`missing.example.test points to ${hosts[1].name} at ${outside.address}`),
+    )
+    await untilCertificate(lab, wrong, hosts)
+    assert.doesNotMatch(
+      await readNodeLog(hosts[0]),
+      /got a certificate.*wrong|wrong.*got a certificate/,
+    )
+
+    const orders = pebble.countOrders()
+    const second = await repeatUp()
+    assert.match(second, /missing.example.test: no certificate yet; no new order before 2\d+-/)
+    assert.doesNotMatch(second, /points to/)
+    assert.deepEqual([pebble.countOrders(), await countFailures()], [orders, [3]])
   })
 
   test('no log has a key', async () => {

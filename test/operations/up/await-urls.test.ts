@@ -2,16 +2,27 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { createScreen } from '../../../src/lib/terminal/screen.ts'
 import { awaitUrls, URL_LIMITS } from '../../../src/operations/up/await-urls.ts'
-import type { IngressView } from '../../../src/views/ingress-view.ts'
+import type { CertificateView, IngressView } from '../../../src/views/ingress-view.ts'
 import { PLACEMENT } from '../../views/diagnosis/placement-fixture.ts'
-import { ingressView, UNISSUED, urlView } from '../../views/ingress-fixture.ts'
+import { FAILURE, ingressView, UNISSUED, urlView } from '../../views/ingress-fixture.ts'
 
 const PENDING = urlView({ hosts: [], certificate: { source: 'acme', state: 'pending' } })
+
+const unissued = (changes: Partial<CertificateView['failure']> = {}) =>
+  ingressView(
+    ['current'],
+    [
+      urlView({
+        certificate: { source: 'acme', state: 'failed', failure: { ...FAILURE, ...changes } },
+      }),
+    ],
+  )
 
 /** The node gives these answers in turn, and `up` must read exactly all of them. */
 const follow = async (
   answers: (IngressView | undefined)[],
   limits: Partial<typeof URL_LIMITS> = {},
+  before?: IngressView,
 ) => {
   let text = ''
   const err = createScreen({ write: (chunk: string) => (text += chunk) } as never, {})
@@ -25,6 +36,7 @@ const follow = async (
       project: 'shop',
       services: ['web'],
       limits: { ...URL_LIMITS, intervalMs: 1, ...limits },
+      before,
     },
     { err, signal: new AbortController().signal },
   )
@@ -77,6 +89,26 @@ describe('up', () => {
       text,
       /h2 is in an unknown state.*h3 is missing.*192\.0\.2\.9; next attempt at 2027-01-15T08:20:00Z/s,
     )
+  })
+
+  test('waits for a repeated order, and shows only its result', async () => {
+    const [before, running] = [unissued(), unissued({ retry: 'running' })]
+    const issued = await follow([running, running, ingressView(['current'])], {}, before)
+    assert.doesNotMatch(issued.text, /warning/)
+    const again = await follow([running, unissued({ count: 3, reason: 'new' })], {}, before)
+    assert.match(again.text, /the order has failed: new;/)
+    const slow = await follow([running, running], { certificatesMs: 0 }, before)
+    assert.match(slow.text, /no certificate yet; a new order is under way; see: serfnode ingress\n/)
+  })
+
+  test('says when the next order is, if a limit or an older node makes none now', async () => {
+    for (const { text } of [
+      await follow([unissued({ retry: 'waiting' })]),
+      await follow([unissued()], {}, unissued()),
+    ]) {
+      assert.match(text, /no new order before 2027-01-15T08:20:00Z/)
+      assert.doesNotMatch(text, /192\.0\.2\.9/)
+    }
   })
 
   test('stops waiting for a slow authority, and says so', async () => {

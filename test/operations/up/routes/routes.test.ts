@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { readAcmeDns } from '../../../../src/scheduler/ingress/acme-dns.ts'
+import { LETS_ENCRYPT } from '../../../../src/scheduler/ingress/certificates.ts'
 import { readRoutes } from '../../../../src/scheduler/ingress/routes.ts'
+import { getRecord, putRecord } from '../../../../src/scheduler/records/define-record.ts'
+import { orderFailureCodec } from '../../../../src/scheduler/records/kinds.ts'
 import { hostView } from '../../../cli/stocked-host.ts'
 import { HASHES, issue } from '../../../spec/ingress/secrets.ts'
 import { CAPABILITIES, openRoutedHost, routed, SECRETS } from './routed-host.ts'
@@ -33,6 +36,37 @@ describe('up with routes', () => {
     assert.deepEqual(served(), [])
     const history = (await actions.deploys('shop')).flatMap(({ settings }) => settings)
     assert.deepEqual(history.sort(), ['routes added', 'routes changed', 'routes removed'])
+  })
+
+  test('asks for a new order of a name that has failed, although nothing changes', async (t) => {
+    const { up, table } = await openRoutedHost(t)
+    const file = routed('web', '{ url: a.org, redirect_from: www.a.org }')
+    await up(file)
+    const at = Math.round(table.now())
+    const failure = { reason: '', count: 1, at, retryAt: at + 30_000, host: 'h1', setup: '' }
+    putRecord(table, orderFailureCodec, 'www.a.org', { ...failure, issuer: LETS_ENCRYPT })
+    const requestedFor = () => getRecord(table, orderFailureCodec, 'www.a.org')?.requestedFor
+    await up(file, 'up --dry-run')
+    assert.equal(requestedFor(), undefined)
+    await up(file)
+    assert.equal(requestedFor(), table.now())
+  })
+
+  test('stores the resolvers of acme_dns, unless a host would ignore them', async (t) => {
+    const { up, refuses, host, table, actions } = await openRoutedHost(t)
+    const file = (keys = '') =>
+      `${routed('web', 'a.org')}x-serfnode: { acme_dns: { provider: hetzner${keys} } }\n`
+    const current = hostView('h1', { capabilities: CAPABILITIES })
+    const capabilities = CAPABILITIES.filter((name) => name !== 'acme-resolvers')
+    host.placement['hosts'] = [current, hostView('h2', { capabilities })]
+    await refuses(file(', resolvers: 192.0.2.1'), /resolvers, but the Serfnode on h2 is too old/)
+    host.placement['hosts'] = [hostView('h1', { capabilities })]
+    await up(file())
+    host.placement['hosts'] = [current]
+    assert.match(await up(file(', resolvers: 192.0.2.1')), /will change .*resolvers 192.0.2.1/)
+    assert.deepEqual(readAcmeDns(table, 'shop')?.resolvers, ['192.0.2.1'])
+    const history = (await actions.deploys('shop')).flatMap(({ settings }) => settings)
+    assert.ok(history.includes('acme_dns changed'), String(history))
   })
 
   test('takes the port from the file before the image, and only that counts for readiness', async (t) => {
