@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
+import { fileURLToPath } from 'node:url'
 
 /** A test, or without `name` the code of a file outside its tests. */
 export type TestStep = { program: string; name?: string; error?: string }
@@ -31,7 +32,7 @@ export type HarnessJob = {
   timeoutMs(step: TestStep): number
 }
 
-const HARNESS = join(import.meta.dirname, 'harness.mjs')
+const HARNESS = fileURLToPath(new URL('harness.mjs', import.meta.url))
 const POLL_MS = 200
 
 /** `stoppedAt` is where a job crashed or hung, or with `bail` failed. */

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
-import { readdir, readFile } from 'node:fs/promises'
+import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { listFiles } from '../../src/lib/files.ts'
 import { INPUTS_LABEL } from '../../src/operations/base-image/build-base-image.ts'
 import { type DockerCli, imageId, imageLabel } from './docker.ts'
 import type { Steps } from './steps.ts'
@@ -15,22 +16,14 @@ type ImageBuild = {
   labels?: Record<string, string>
 }
 
-/** All files below a folder, in a fixed order. */
-const listFiles = async (folder: string): Promise<string[]> => {
-  const entries = await readdir(folder, { recursive: true, withFileTypes: true })
-  const files = entries.filter((entry) => entry.isFile())
-  return files.map((entry) => join(entry.parentPath, entry.name)).sort()
-}
-
 /** A hash of all inputs of an image. */
 const hashInputs = async (build: ImageBuild): Promise<string> => {
   const { context, extraInputs, args, labels } = build
   const hash = createHash('sha256').update(
     JSON.stringify([extraInputs, args, ...(labels ? [labels] : [])]),
   )
-  for (const path of await listFiles(context)) {
-    const name = path.slice(context.length + 1)
-    hash.update(`\n${name}\n`).update(await readFile(path))
+  for (const name of await listFiles(context)) {
+    hash.update(`\n${name}\n`).update(await readFile(join(context, name)))
   }
   return hash.digest('hex').slice(0, 16)
 }

@@ -1,18 +1,16 @@
 import { readFileSync } from 'node:fs'
-import { readdir } from 'node:fs/promises'
-import { join, relative } from 'node:path'
+import { join } from 'node:path'
+import { listFiles } from '../../src/lib/files.ts'
 import { ROOT } from '../setup/paths.ts'
 import { type CompiledTests, compileTests } from './compile.ts'
 import { checkImports, parseDeclaration, type TestFile } from './declaration.ts'
 
 /** The test files whose path contains one of `parts`, or all if there are no parts. */
 export const findTests = async (parts: readonly string[] = []): Promise<string[]> => {
-  const entries = await readdir(join(ROOT, 'test'), { recursive: true, withFileTypes: true })
-  return entries
-    .filter((entry) => entry.isFile() && entry.name.endsWith('.test.ts'))
-    .map((entry) => relative(ROOT, join(entry.parentPath, entry.name)))
+  return (await listFiles(join(ROOT, 'test')))
+    .filter((file) => file.endsWith('.test.ts'))
+    .map((file) => join('test', file))
     .filter((path) => parts.length === 0 || parts.some((part) => path.includes(part)))
-    .sort()
 }
 
 export const readSource = (path: string): string => readFileSync(join(ROOT, path), 'utf8')

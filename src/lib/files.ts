@@ -1,7 +1,16 @@
 import { execFile } from 'node:child_process'
 import { constants } from 'node:fs'
-import { type FileHandle, lstat, mkdir, open, readFile, rename, unlink } from 'node:fs/promises'
-import { dirname } from 'node:path'
+import {
+  type FileHandle,
+  lstat,
+  mkdir,
+  open,
+  readdir,
+  readFile,
+  rename,
+  unlink,
+} from 'node:fs/promises'
+import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 
 /**
@@ -74,6 +83,17 @@ const replaceWithTempFile = async (
     await file.close()
   }
   await rename(tempPath, path)
+}
+
+/** The regular files below `folder`, sorted and relative to it. Node.js 20.11 has no `parentPath`. */
+export const listFiles = async (folder: string, below = ''): Promise<string[]> => {
+  const files: string[] = []
+  for (const entry of await readdir(join(folder, below), { withFileTypes: true })) {
+    const path = join(below, entry.name)
+    if (entry.isDirectory()) files.push(...(await listFiles(folder, path)))
+    else if (entry.isFile()) files.push(path)
+  }
+  return files.sort()
 }
 
 export const readFileIfExists = async (

@@ -1,9 +1,10 @@
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { readdir, stat } from 'node:fs/promises'
-import { join, posix, relative } from 'node:path'
+import { join, posix } from 'node:path'
 import { Readable } from 'node:stream'
 import { type Pack, pack } from 'tar-stream'
+import { listFiles } from '../../lib/files.ts'
 import { addFile, addText } from '../tar-entries.ts'
 import { BUNDLES } from './bundles.ts'
 import type { NodeRuntimeFiles } from './node-runtime.ts'
@@ -20,12 +21,8 @@ const isNonExecutable = (name: string): boolean =>
 const isBundle = (file: string): boolean =>
   file.endsWith('.cjs') && Object.hasOwn(BUNDLES, file.replace(/(\.bundle)?\.cjs$/, ''))
 
-const listFilesRecursively = async (folder: string): Promise<string[]> => {
-  const entries = await readdir(folder, { recursive: true, withFileTypes: true })
-  // The Finder's files would make a clone on macOS look like a changed build.
-  const files = entries.filter((entry) => entry.isFile() && entry.name !== '.DS_Store')
-  return files.map(({ parentPath, name }) => join(parentPath, name)).sort()
-}
+/** The Finder's files would make a clone on macOS look like a changed build. */
+const isFromFinder = (file: string): boolean => posix.basename(file) === '.DS_Store'
 
 /**
  * Lists the image's files, except those of Node.js. `root` is a checkout with its bundles, or an
@@ -38,8 +35,8 @@ export const listImageFiles = async (root: string): Promise<ImageFile[]> => {
     ['templates', 'rootfs/usr/lib/serfnode/templates'],
   ]
   const folderFiles = folders.map(async ([from, to]) => {
-    const files = await listFilesRecursively(join(root, from))
-    return files.map((path) => ({ path, name: join(to, relative(join(root, from), path)) }))
+    const files = (await listFiles(join(root, from))).filter((file) => !isFromFinder(file))
+    return files.map((file) => ({ path: join(root, from, file), name: join(to, file) }))
   })
   const bundles = (await readdir(join(root, 'dist'))).filter(isBundle).sort()
   return [

@@ -11,9 +11,10 @@ import {
   writeFile,
 } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join, relative } from 'node:path'
+import { join } from 'node:path'
 import { after, before, beforeEach, describe, test } from 'node:test'
 import { extract } from 'tar-stream'
+import { listFiles } from '../../../src/lib/files.ts'
 import {
   type BuildContextOptions,
   packBuildContext,
@@ -44,11 +45,7 @@ describe('serfnode init', () => {
   test('writes a valid project', async () => {
     const { code, stdout, stderr } = await serfnode(['init', 'new/one'], { cwd: dir })
     assert.deepEqual([code, stderr], [0, ''])
-    const entries = await readdir(join(dir, 'new/one'), { recursive: true, withFileTypes: true })
-    const files = entries.filter((entry) => entry.isFile())
-    const names = files.map(({ parentPath, name }) =>
-      relative(join(dir, 'new/one'), join(parentPath, name)),
-    )
+    const names = await listFiles(join(dir, 'new/one'))
     assert.deepEqual(
       stdout.trim().split('\n').sort(),
       names.map((name) => `new/one/${name}`).sort(),

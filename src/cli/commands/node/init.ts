@@ -1,6 +1,7 @@
-import { lstat, mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
+import { lstat, mkdir, readFile, writeFile } from 'node:fs/promises'
 import { dirname, join, relative, resolve } from 'node:path'
 import { CommandError } from '../../../lib/command-error.ts'
+import { listFiles } from '../../../lib/files.ts'
 import { findInstalledFile } from '../../../operations/installed-files.ts'
 import { serfnodeSchema } from '../../../spec/node-file/serfnode-yml.ts'
 import { argument, defineCommand } from '../../command.ts'
@@ -19,12 +20,6 @@ const templatesDir = (): string => {
     'failed',
     'find the templates: they are missing in this installation of Serfnode',
   )
-}
-
-const listFiles = async (dir: string): Promise<string[]> => {
-  const entries = await readdir(dir, { recursive: true, withFileTypes: true })
-  const files = entries.filter((entry) => entry.isFile())
-  return files.map(({ parentPath, name }) => relative(dir, join(parentPath, name))).sort()
 }
 
 const exists = (path: string): Promise<boolean> =>
