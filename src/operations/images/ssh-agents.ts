@@ -2,11 +2,11 @@
 
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtemp, readFile, rm, stat } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { readFile, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { CommandError } from '../../lib/command-error.ts'
+import { makeSocketFolder } from '../../lib/socket-folder.ts'
 import { deadlineSignal } from '../../lib/time.ts'
 
 type AgentRequest = { label: string; env: NodeJS.ProcessEnv; cleanups: (() => unknown)[] }
@@ -35,7 +35,7 @@ const addKey = async (path: string, socket: string, { label, env }: AgentRequest
 /** The agent runs `cat` and ends with it, so it does not outlive this process even after a kill. */
 const startAgent = async (keys: readonly string[], request: AgentRequest): Promise<string> => {
   const { label, env, cleanups } = request
-  const folder = await mkdtemp(join(tmpdir(), 'serfnode-ssh-'))
+  const folder = await makeSocketFolder()
   cleanups.push(() => rm(folder, { recursive: true, force: true }))
   const socket = join(folder, 'agent')
   const command = ['-a', socket, 'sh', '-c', 'echo; cat; kill "$SSH_AGENT_PID"']

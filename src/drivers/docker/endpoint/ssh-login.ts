@@ -1,7 +1,7 @@
 import { execFile, spawn } from 'node:child_process'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { makeSocketFolder } from '../../../lib/socket-folder.ts'
 import { deadlineSignal } from '../../../lib/time.ts'
 import { DockerError } from '../errors.ts'
 import { formatEngineAddress } from './address.ts'
@@ -12,8 +12,6 @@ import { toSshError } from './ssh-failure.ts'
 const LOGIN_TIMEOUT_MS = 130_000
 const PROBE_TIMEOUT_MS = 15_000
 const EXIT_TIMEOUT_MS = 2_000
-/** A unix socket path is limited to 108 bytes, and ssh appends 17 for a temporary name. */
-const MAX_TMPDIR_LENGTH = 70
 
 type SshExit = { code: number | null; stderr: string }
 
@@ -88,8 +86,7 @@ type SshLogin = {
 /** Opens the master connection. ssh may prompt for a password or about the host key. */
 export const logIn = async (address: SshAddress, options: SshOptions): Promise<SshLogin> => {
   const at = formatEngineAddress(address)
-  const base = tmpdir().length > MAX_TMPDIR_LENGTH ? '/tmp' : tmpdir()
-  const folder = await mkdtemp(join(base, 'serfnode-ssh-'))
+  const folder = await makeSocketFolder()
   const control = join(folder, 's')
   const end = async (): Promise<void> => {
     await new Promise<void>((resolve) => {
