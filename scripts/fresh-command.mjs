@@ -26,7 +26,8 @@ const isFresh = () => {
 export const loadTypeScript = async () => {
   try {
     const { register } = await import('tsx/esm/api')
-    register()
+    // By default tsx reads the tsconfig.json of the current folder, which is the user's.
+    register({ tsconfig: false })
     return true
   } catch {
     return false

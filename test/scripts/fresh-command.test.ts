@@ -2,7 +2,17 @@
 
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
-import { appendFile, cp, mkdtemp, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises'
+import {
+  appendFile,
+  cp,
+  mkdir,
+  mkdtemp,
+  readFile,
+  rm,
+  stat,
+  symlink,
+  writeFile,
+} from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
@@ -45,6 +55,17 @@ describe('the CLI of a checkout', () => {
 
     await appendFile(join(root, 'src/cli/commands/version.ts'), "\nconsole.log('changed')\n")
     assert.match(await serfnode('version'), /^changed\n/)
+  })
+
+  test("is bundled whatever the current folder's tsconfig.json says", async () => {
+    const cwd = join(root, 'app')
+    await mkdir(cwd)
+    await writeFile(join(cwd, 'tsconfig.json'), '{ "extends": "@app/not-installed" }')
+    await rm(join(root, 'dist/sources.json'))
+    const { stdout } = await promisify(execFile)(join(root, 'bin/serfnode.mjs'), ['version'], {
+      cwd,
+    })
+    assert.match(stdout, /^serfnode /m)
   })
 
   test('runs no cached code of a bundle of the same length, and survives a damaged cache', async () => {

@@ -1,8 +1,8 @@
-import { type ExecFileException, execFile } from 'node:child_process'
+import { type ExecFileException, type ExecFileOptions, execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { mkdir, readFile, rename, rm } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import { CommandError } from '../../lib/command-error.ts'
 
@@ -38,7 +38,7 @@ const run = async (
     purpose,
     hint,
     ...options
-  }: { purpose: string; hint: string; timeout: number; signal: AbortSignal },
+  }: ExecFileOptions & { purpose: string; hint: string; timeout: number; signal: AbortSignal },
 ): Promise<void> => {
   try {
     await promisify(execFile)(program, args, { ...options, maxBuffer: 16 * 1024 * 1024 })
@@ -57,9 +57,21 @@ const run = async (
   }
 }
 
+const NPM_PATH_VARIABLE =
+  /^(npm_config_(userconfig|globalconfig|cafile|cache)|NODE_EXTRA_CA_CERTS)$/i
+
+/** npm runs in another folder than the one in which the user has set these variables. */
+const withAbsolutePaths = (env: NodeJS.ProcessEnv): NodeJS.ProcessEnv =>
+  Object.fromEntries(
+    Object.entries(env).map(([name, value = '']) => [
+      name,
+      NPM_PATH_VARIABLE.test(name) && /^[^/~$]/.test(value) ? resolve(value) : value,
+    ]),
+  )
+
 /**
  * Downloads the official Node.js binary with the local npm, which has the user's registry and proxy
- * settings. An earlier download in `folder` is reused.
+ * settings, but none of a project. An earlier download in `folder` is reused.
  */
 export const fetchNodeRuntime = async (
   { root, folder, arch }: { root: string; folder: string; arch: Arch },
@@ -74,10 +86,14 @@ export const fetchNodeRuntime = async (
   const name = `node-linux-${arch}`
   const archive = join(folder, `${name}-${version}.tgz`)
   note(`npm pack ${name}@${version} (50 MB)`)
-  const args = ['pack', `${name}@${version}`, '--pack-destination', folder, '--loglevel=error']
-  await run('npm', args, {
+  // Without `--global`, npm obeys the package.json and .npmrc of any project above `folder`.
+  const args = ['pack', `${name}@${version}`, '--global', '--dry-run=false', '--loglevel=error']
+  await run('npm', [...args, '--pack-destination', resolve(folder)], {
+    // Corepack and version managers choose the npm by the current folder.
+    cwd: folder,
+    env: withAbsolutePaths(process.env),
     purpose: `download Node.js (the npm package ${name}@${version})`,
-    hint: 'check that npm reaches its registry from this machine: npm ping',
+    hint: 'check that npm reaches its registry from this machine: npm ping --global',
     timeout: DOWNLOAD_TIMEOUT_MS,
     signal,
   })
