@@ -1,14 +1,16 @@
-#!/usr/bin/env node
+#!/bin/sh
+':' //; for _sn do shift; case $_sn in --env-file*) _sn=serfnode:$_sn; esac; set -- "$@" "$_sn"; done; exec node -- "$0" "$@"
+
+// The line above is a comment to Node.js, and all that `sh` runs. It keeps our arguments from Node.js
+// (see src/lib/launcher/hidden-flags.ts). `env -S` could pass on only `--`, and BusyBox lacks it.
+//
 // Starts the command: dist/cli.cjs, which a package brings along and a checkout makes of its sources.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { fileURLToPath, pathToFileURL } from 'node:url'
+import { exitIfUnsupported } from '../scripts/supported.mjs'
 
-const [major, minor] = process.versions.node.split('.').map(Number)
-if (major < 20 || (major === 20 && minor < 6)) {
-  console.error(`serfnode: Node.js 20.6 or newer is needed, this is ${process.versions.node}`)
-  process.exit(1)
-}
+exitIfUnsupported()
 
 const pathOf = (file) => fileURLToPath(new URL(`../${file}`, import.meta.url))
 

@@ -3,6 +3,9 @@
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { loadTypeScript } from './fresh-command.mjs'
+import { exitIfUnsupported } from './supported.mjs'
+
+exitIfUnsupported()
 
 const { npm_command, npm_config_global, npm_config_location, _PACOTE_NO_PREPARE_ } = process.env
 const isGlobal = npm_config_global === 'true' || npm_config_location === 'global'

@@ -1,17 +1,15 @@
-// Runs a script of this project from a fresh clone: checks the Node.js version, installs the dependencies
-// if they are missing or out of date, then starts the script through tsx. Plain JavaScript without
-// dependencies, because it runs before there are any.
+// Runs a script of this project from a fresh clone: checks the platform and Node.js, installs the
+// dependencies if they are missing or out of date, then starts the script through tsx. Plain JavaScript
+// without dependencies, because it runs before there are any.
 import { spawn } from 'node:child_process'
 import { statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { exitIfUnsupported } from './supported.mjs'
+
+exitIfUnsupported()
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)))
-const [major, minor] = process.versions.node.split('.').map(Number)
-if (major < 20 || (major === 20 && minor < 6)) {
-  console.error(`Node.js 20.6 or newer is needed, this is ${process.versions.node}.`)
-  process.exit(1)
-}
 
 const modifiedMs = (path) => statSync(join(root, path), { throwIfNoEntry: false })?.mtimeMs
 // npm writes package-lock.json shortly after its list of installed packages.
@@ -54,4 +52,6 @@ if (script === undefined) {
   console.error('usage: node scripts/with-deps.mjs SCRIPT.ts [argument...]')
   process.exit(2)
 }
-process.exitCode = await run(process.execPath, ['--import', 'tsx', join(root, script), ...args])
+// Without `--`, Node.js would take an `--env-file` among the arguments for itself.
+const nodeArgs = ['--import', 'tsx', '--', join(root, script), ...args]
+process.exitCode = await run(process.execPath, nodeArgs)

@@ -12,7 +12,15 @@ export const installCommand = (folder: string): string => {
     const built = readdirSync(DIST).flatMap((name) =>
       name.includes('.cache') ? [] : `dist/${name}`,
     )
-    for (const path of ['package.json', 'LICENSE', 'bin', 'image', 'templates', ...built])
+    for (const path of [
+      'package.json',
+      'LICENSE',
+      'bin',
+      'scripts/supported.mjs',
+      'image',
+      'templates',
+      ...built,
+    ])
       cpSync(join(ROOT, path), join(target, path), { recursive: true })
   }
   return join(target, JSON.parse(readFileSync(join(target, 'package.json'), 'utf8')).bin.serfnode)

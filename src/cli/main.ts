@@ -1,5 +1,6 @@
 import { writeFileSync } from 'node:fs'
 import { Socket } from 'node:net'
+import { revealFlag } from '../lib/launcher/hidden-flags.ts'
 import { abortOnStdinEnd } from './input/stdin.ts'
 import { createProcessContext } from './process-context.ts'
 import { runCli } from './run-cli.ts'
@@ -45,7 +46,7 @@ for (const stream of [process.stdout, process.stderr]) {
 
 abortOnStdinEnd(context, () => interrupt.abort(new Error('the caller disconnected')))
 
-void runCli(process.argv.slice(2), context, output).then((code) => {
+void runCli(process.argv.slice(2).map(revealFlag), context, output).then((code) => {
   // Flush both streams first.
   process.stdout.write('', () => process.stderr.write('', () => exit(code)))
 })

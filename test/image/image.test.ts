@@ -120,6 +120,16 @@ describe('the image', () => {
     assert.equal(await sh('pidof serf'), serf)
   })
 
+  test('restarts the agent although its code cache is damaged', async () => {
+    const agent = await sh('pidof node')
+    const overwrite = 'dd of=/usr/lib/serfnode/agent.cache bs=1k seek=1 conv=notrunc status=none'
+    await sh(`yes | head -c 100000 | ${overwrite}; kill -9 ${agent}`)
+    await eventually(async () => {
+      assert.notEqual(await sh('pidof node'), agent)
+      assert.equal(JSON.parse(await sh('serfnode members --json')).length, 1)
+    })
+  })
+
   test('stops cleanly: Serf leaves and the exit code is 0', async () => {
     const other = await cluster.start('other', { role: 'other' })
     await untilMembers(other, 2)
@@ -156,6 +166,12 @@ describe('the image', () => {
     const result = await cluster.runToEnd('wrong', { yml: 'serfnod: {}\n' })
     assert.equal(result.code, 2)
     assert.match(result.stderr + result.stdout, /serfnode\.yml:1:1.*serfnod/)
+  })
+
+  test("keeps its command's --env-file from Node.js, which would empty a pipe", async () => {
+    await sh(`echo 'services: { web: { image: $NAME } }' >/tmp/compose.yaml`)
+    const config = 'serfnode config -f /tmp/compose.yaml --env-file /dev/stdin'
+    assert.match(await sh(`echo NAME=piped | ${config}`), /image: piped/)
   })
 
   test('prints shell functions that call its CLI', async () => {

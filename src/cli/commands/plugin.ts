@@ -35,7 +35,7 @@ export const pluginInstall = defineCommand<PluginOptions>({
     const folders = await findPluginFolders(options, env)
     const names: PluginName[] = options.compose ? ['compose', 'serfnode'] : ['serfnode']
     // Absolute paths, since systemd and cron have another PATH.
-    const program = process.argv.slice(0, 2)
+    const program = process.argv.slice(0, 2).toSpliced(1, 0, '--')
     for (const name of names)
       for (const line of await installPlugin(name, program, folders)) out.line(printable(line))
     return 0

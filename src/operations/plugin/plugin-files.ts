@@ -5,6 +5,7 @@ import { lstat, mkdir, readFile, rename, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CommandError } from '../../lib/command-error.ts'
 import { writeDurable } from '../../lib/files.ts'
+import { HIDE_FLAGS } from '../../lib/launcher/hidden-flags.ts'
 import { shellQuote } from '../../lib/strings.ts'
 import type { PluginFolders } from './plugin-folders.ts'
 
@@ -46,7 +47,8 @@ export const installPlugin = async (
   await mkdir(target, { recursive: true })
   if (isTaken) await rename(path, backup)
   const words = name === 'compose' ? [...program, 'compose'] : program
-  await writeDurable(path, `${HEADER}exec ${words.map(shellQuote).join(' ')} "$@"\n`, 0o755)
+  const script = `${HEADER}${HIDE_FLAGS}\nexec ${words.map(shellQuote).join(' ')} "$@"\n`
+  await writeDurable(path, script, 0o755)
   return [
     ...(isTaken ? [`kept the previous plugin as ${backup}`] : []),
     `installed docker ${name}: ${path}`,
