@@ -19,7 +19,8 @@ export const buildClient = async (outDir = join(DIST, 'client')): Promise<void> 
     logLevel: 'silent',
   })
   const require = createRequire(import.meta.url)
-  const compiler = join(dirname(require.resolve('typescript/package.json')), 'bin/tsc')
+  // Not bin/tsc: before 20.10, Node.js runs no ES module that lacks an extension.
+  const compiler = join(dirname(require.resolve('typescript/package.json')), 'lib/tsc.js')
   const output = ['--ignoreConfig', '--declaration', '--emitDeclarationOnly', '--types', 'node']
   const language = ['--module', 'nodenext', '--target', 'es2023', '--strict']
   const imports = ['--rewriteRelativeImportExtensions', '--outDir', outDir]

@@ -33,7 +33,8 @@ type TypeScriptTools = { compiler: string; typeRoots: string[] }
 
 const findTools = (dir: string): TypeScriptTools | undefined =>
   findInstalled(dir, (require) => {
-    const compiler = join(dirname(require.resolve('typescript/package.json')), 'bin/tsc')
+    // Not bin/tsc: before 20.10, Node.js runs no ES module that lacks an extension.
+    const compiler = join(dirname(require.resolve('typescript/package.json')), 'lib/tsc.js')
     const node = dirname(require.resolve('@types/node/package.json'))
     return existsSync(compiler) ? { compiler, typeRoots: [dirname(node)] } : undefined
   })
