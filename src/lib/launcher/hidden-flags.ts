@@ -1,5 +1,5 @@
-// Node.js takes `--env-file` for itself even after the script's name, and before 20.18 and 22.7
-// even after `--`. So a launcher hides the flag behind a prefix, which the command removes.
+// Node.js takes `--env-file` for itself even after the script's name, and early releases of 20
+// and 22 even after `--`. So a launcher hides the flag behind a prefix, which the command removes.
 
 const PREFIX = 'serfnode:'
 

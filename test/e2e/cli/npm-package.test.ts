@@ -11,8 +11,8 @@ import { ROOT } from '../../../scripts/setup/paths.ts'
 import { VERSION } from '../../../src/lib/version.ts'
 import { readBuildIdentity } from '../../../src/operations/base-image/build-identity.ts'
 import { clusterLogs, docker, sweep, TEST_LABEL, tryDocker } from '../../support/docker.ts'
-import { snippet } from '../../support/docs.ts'
 import { eventually } from '../../support/eventually.ts'
+import { FROM_CLONE, FROM_URL, REPOSITORY } from '../../support/install-lines.ts'
 
 const CLUSTER = 'sntest-package'
 const NODE = 'sntest-package-node'
@@ -21,20 +21,6 @@ const INSTALLED = 'global/lib/node_modules/serfnode'
 const STEP_MS = 600_000
 /** Holds the image of the other tests while this one removes the tag `serfnode`. */
 const BACKUP_TAG = 'sntest-package-kept'
-
-/** Creates a git repository of this checkout, including uncommitted files, for npm to install from. */
-const REPOSITORY = `
-mkdir "$0"
-git ls-files -coz --exclude-standard | while IFS= read -r -d '' file; do
-  if [ -f "$file" ]; then printf '%s\\0' "$file"; fi
-done | tar -c --null -T - | tar -x -C "$0"
-cd "$0"
-git init -q
-git add -A
-git -c user.name=test -c user.email=test@localhost commit -qm all`
-
-const FROM_CLONE = snippet('../README.md', 'Install', 'sh').trim()
-const FROM_URL = snippet('reference/installation.md', 'The command', 'sh').trim()
 
 const HANDLER = `import type { Handlers } from 'serfnode'
 export default { 'query:last'(event) { return event.text } } satisfies Handlers`
