@@ -50,6 +50,8 @@ export const runUnitTests = (
   const checkJobs = (checks ? CHECKS : []).map(
     (check): TestJob => ({ run: async () => [await runCheck(check, signal)] }),
   )
+  // A test of another tier may download.
+  const mayDownload = new Set(files.filter(({ tier }) => tier !== 'fast').map(({ path }) => path))
   const testJobs = groupIntoProcesses(files)
     .flatMap((group) => Array.from({ length: repeat }, () => group))
     .map(
@@ -57,7 +59,11 @@ export const runUnitTests = (
         run: () =>
           runTestFiles(
             group.map((file) => ({ file, program: compiled.program(file) })),
-            { timeoutMs: TIMEOUT_MS, signal, isOffline: true },
+            {
+              timeoutMs: TIMEOUT_MS,
+              signal,
+              isOffline: !group.some((path) => mayDownload.has(path)),
+            },
           ),
       }),
     )
