@@ -24,7 +24,7 @@ describe('failing orders', () => {
     )
   })
 
-  test('go from host to host, and down and up do not hasten them', () => {
+  test('go from host to host, and their pauses outlast the route', () => {
     const sim = failing()
     for (let round = 0; round < 20; round++) {
       sim.deploy()
