@@ -19,9 +19,12 @@ const origin = JSON.stringify([
   [process.execArgv, process.env['NODE_OPTIONS']],
 ])
 
-/** V8 accepts damaged data, and that of some other builds of Node.js, and then crashes. */
-const digestOf = (data: Buffer): Buffer => createHash('sha256').update(origin).update(data).digest()
-const DIGEST_BYTES = 32
+/**
+ * V8 accepts damaged data, and that of some other builds of Node.js, and then crashes. The digest
+ * guards only against accidents, and SHA-256 would add 5 ms to each command.
+ */
+const digestOf = (data: Buffer): Buffer => createHash('sha1').update(origin).update(data).digest()
+const DIGEST_BYTES = 20
 
 /** A cache has only the functions that have run, so it is extended once for each frequent command. */
 const FREQUENT = ['ps', 'up', 'exec', 'run', 'down']
