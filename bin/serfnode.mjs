@@ -15,6 +15,14 @@ exitIfUnsupported()
 const pathOf = (file) => fileURLToPath(new URL(`../${file}`, import.meta.url))
 
 const start = async () => {
+  try {
+    process.cwd()
+  } catch ({ code }) {
+    console.error(
+      `serfnode: the current folder is gone or unreadable (${code}); change to another one`,
+    )
+    process.exit(1)
+  }
   let program = pathOf('dist/cli.cjs')
   if (existsSync(pathOf('src/cli/main.ts'))) {
     const { freshCommand } = await import('../scripts/fresh-command.mjs')

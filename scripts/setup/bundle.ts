@@ -74,6 +74,7 @@ const writeWithLauncher = async (
   await replace(outfile.replace(/\.cjs$/, '.bundle.cjs'), wrapped, times)
   const { outputFiles } = await build({
     entryPoints: [join(ROOT, 'src/lib/launcher/main.ts')],
+    absWorkingDir: ROOT,
     write: false,
     platform: 'node',
     format: 'cjs',

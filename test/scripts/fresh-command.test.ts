@@ -60,12 +60,25 @@ describe('the CLI of a checkout', () => {
   test("is bundled whatever the current folder's tsconfig.json says", async () => {
     const cwd = join(root, 'app')
     await mkdir(cwd)
-    await writeFile(join(cwd, 'tsconfig.json'), '{ "extends": "@app/not-installed" }')
-    await rm(join(root, 'dist/sources.json'))
-    const { stdout } = await promisify(execFile)(join(root, 'bin/serfnode.mjs'), ['version'], {
-      cwd,
+    await writeFile(join(cwd, 'other.js'), '')
+    for (const text of [
+      '{ "compilerOptions": { "paths": { "esbuild": ["./other.js"] } } }',
+      '{ "',
+    ]) {
+      await writeFile(join(cwd, 'tsconfig.json'), text)
+      await rm(join(root, 'dist/sources.json'))
+      const { stdout } = await promisify(execFile)(join(root, 'bin/serfnode.mjs'), ['version'], {
+        cwd,
+      })
+      assert.match(stdout, /^serfnode /m)
+    }
+  })
+
+  test('says in one sentence that the current folder was deleted', async () => {
+    const line = 'mkdir gone; cd gone; rmdir ../gone; "$0/bin/serfnode.mjs" version'
+    await assert.rejects(promisify(execFile)('sh', ['-c', line, root], { cwd: root }), {
+      stderr: /serfnode: the current folder is gone .*; change to another one\n$/,
     })
-    assert.match(stdout, /^serfnode /m)
   })
 
   test('runs no cached code of a bundle of the same length, and survives a damaged cache', async () => {

@@ -143,7 +143,9 @@ describe('the package on each Node.js and npm', () => {
 
       test('keeps --env-file from Node.js, also as a plugin of docker', async () => {
         await inProject(tools, 'serfnode --config ../docker plugin install')
-        for (const command of ['serfnode', '../docker/cli-plugins/docker-serfnode']) {
+        const commands = ['serfnode', '../docker/cli-plugins/docker-serfnode']
+        if (tools !== OLDEST) commands.push(`node -- ${installed(tools)}/bin/serfnode.mjs`)
+        for (const command of commands) {
           const config = (file: string) => inProject(tools, `${command} config --env-file${file}`)
           assert.match(await config(' app.env'), /WORD: from-file/)
           assert.match(await config('=<(echo WORD=piped)'), /WORD: piped/)
