@@ -126,7 +126,7 @@ describe('the image', () => {
     await sh(`yes | head -c 100000 | ${overwrite}; kill -9 ${agent}`)
     await eventually(async () => {
       assert.notEqual(await sh('pidof node'), agent)
-      assert.match(await sh('serfnode members'), /alive/)
+      assert.match(await sh('serfnode members'), /^a-\S+ +a +up /m)
     })
   })
 
