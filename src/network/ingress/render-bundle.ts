@@ -38,6 +38,8 @@ const GLOBAL = `global
   hard-stop-after 4h
   # For large cookies.
   tune.bufsize 32768
+  # An upload sends one window in a round trip. The default, 64 KB, allows 10 Mbit/s at 50 ms.
+  tune.h2.fe.initial-window-size 1048576
   tune.pattern.cache-size 0
   # Most clients resume with a ticket, which needs no cache.
   tune.ssl.cachesize 1000
@@ -50,6 +52,7 @@ const GLOBAL = `global
 defaults common
   mode http
   timeout connect 4s
+  timeout client-hs 30s
   timeout http-request 30s
   # Longer than the minute after which most load balancers close an idle connection.
   timeout http-keep-alive 75s
@@ -58,7 +61,11 @@ defaults common
   timeout server 1h
   timeout tunnel 24h
   option idle-close-on-response
+  # A visitor who has lost the network would keep a WebSocket for a day.
+  option clitcpka
+  clitcpka-idle 30s
+  clitcpka-intvl 10s
+  clitcpka-cnt 6
   option srvtcpka
   srvtcpka-idle 2s
-  srvtcpka-intvl 1s
-  srvtcpka-cnt 5`
+  srvtcpka-intvl 1s`

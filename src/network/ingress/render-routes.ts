@@ -102,8 +102,9 @@ defaults fresh from common
   option http-server-close
   retries 20`
 
+// `tcp-ut` replaces the count of keepalive probes. In 7 s there are five, so a lost one cuts nothing.
 const SERVER_OPTIONS = {
-  pooled: 'pool-conn-name date pool-low-conn 256 pool-purge-delay 1s tcp-ut 3s',
+  pooled: 'pool-conn-name date pool-low-conn 256 pool-purge-delay 1s tcp-ut 7s',
   fresh: 'tcp-ut 60s',
 }
 

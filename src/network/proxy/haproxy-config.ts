@@ -17,6 +17,7 @@ import {
 const DEFAULTS_SECTION = `defaults
   mode tcp
   timeout connect 1s
+  timeout client-hs 30s
   timeout client 24d
   timeout server 24d
   option clitcpka

@@ -5,6 +5,7 @@ import { once } from 'node:events'
 import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http'
 import { connect as connectHttp2 } from 'node:http2'
 import { type AddressInfo, connect } from 'node:net'
+import type { Duplex } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import type { TestContext } from 'node:test'
 import { connect as connectTls } from 'node:tls'
@@ -34,10 +35,11 @@ type Sent = {
   preamble?: string
 }
 
-/** Describes each request in its answer. `/held` sends one line and waits, and the first `/drop` of a method gets no answer. */
+/** Describes each request in its answer. `/held` sends one line and waits, `/slow` only waits, and the first `/drop` of a method gets no answer. */
 const startApp = async (name: string, address: string) => {
   const held: ServerResponse[] = []
   const dropped: unknown[] = []
+  const webSockets: Duplex[] = []
   const server = createServer({ maxHeaderSize: 65_536 }, (incoming, response) => {
     const { url, headers, socket, method } = incoming
     let bytes = 0
@@ -48,14 +50,15 @@ const startApp = async (name: string, address: string) => {
       if (url === '/drop' && !dropped.includes(method)) {
         dropped.push(method)
         socket.destroy()
-      } else if (url === '/held') {
+      } else if (/^\/(held|slow)\b/.test(url ?? '')) {
         held.push(response)
-        response.write('first\n')
+        if (url?.startsWith('/held')) response.write('first\n')
       } else
         response.end(JSON.stringify({ app: name, url, headers, bytes, peer: socket.remotePort }))
     })
   })
   server.on('upgrade', (_, socket) => {
+    webSockets.push(socket)
     // The example of RFC 6455.
     const accept = 'Sec-WebSocket-Accept: s3pPLMBiTxaQ9kYGzzhZRbK+xOo='
     socket.write(
@@ -64,7 +67,7 @@ const startApp = async (name: string, address: string) => {
     socket.on('error', () => socket.destroy()).pipe(socket)
   })
   await once(server.listen(0, address).unref(), 'listening')
-  return { held, dropped, port: (server.address() as AddressInfo).port }
+  return { held, dropped, webSockets, port: (server.address() as AddressInfo).port }
 }
 
 const createVisitor = (address: string) => {
