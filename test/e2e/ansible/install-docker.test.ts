@@ -16,6 +16,13 @@ import { programOnTerminal } from '../../support/terminal.ts'
 
 const INSTALL = 'cd deploy && ansible-playbook docker.yml'
 
+/** Holds the lock of apt's lists, as cloud-init does on a new server, until `RELEASE_APT` runs. */
+const HOLD_APT = `perl -e '$0 = "first-boot"; open(my $file, ">", "/var/lib/apt/lists/lock") or die;
+fcntl($file, 6, my $lock = pack("s x30", 1)) or die; open(my $mark, ">", "/run/holding");
+sleep 1 while -e "/run/holding"' </dev/null >/dev/null 2>&1 &
+until [ -e /run/holding ]; do sleep 0.1; done`
+const RELEASE_APT = 'rm /run/holding'
+
 const readCgroups = (): string => readFileSync('/proc/self/cgroup', 'utf8')
 
 describe('installing Docker on a bare host', { skip: noLab() }, () => {
@@ -47,8 +54,17 @@ describe('installing Docker on a bare host', { skip: noLab() }, () => {
     assert.match(stdout.replace(/\s+/g, ' '), /bare: .*let the host reach its package archive, or/)
   })
 
-  test('installs Docker, and Python for Ansible, from the distribution', async () => {
-    const { code, stdout } = await controlMachine.run(INSTALL)
+  test('installs Docker, and Python for Ansible, from the distribution, once apt is free', async () => {
+    await host.exec(HOLD_APT)
+    const installation = controlMachine.run(
+      `touch /tmp/log; ${INSTALL} >/tmp/log; status=$?; cat /tmp/log; exit $status`,
+    )
+    await untilMatch(
+      async () => (await controlMachine.run('cat /tmp/log')).stdout,
+      /RETRYING.* apt is busy/,
+    )
+    await host.exec(RELEASE_APT)
+    const { code, stdout } = await installation
     assert.equal(code, 0, stdout.slice(-3000))
     assert.match(await host.exec('docker version --format "{{.Server.Version}}"'), /^\d+\.\d+/)
     assert.match(await host.exec('id games'), /\(docker\)/)
@@ -89,13 +105,17 @@ describe('host add --new on a bare host, from a machine without Docker', { skip:
     await assert.rejects(host.exec('command -v docker'))
   })
 
-  test('lets ssh ask about the host key, offers Docker, and installs it', async () => {
+  test('lets ssh ask about the host key, offers Docker, waits for apt, and installs it', async () => {
+    await host.exec(HOLD_APT)
     const terminal = programOnTerminal(['docker', ...dockerArgs('-it')], { columns: 100, rows: 24 })
     for (const question of [/\(yes\/no/, /Set up Docker there/]) {
       await untilMatch(terminal.output, question)
       terminal.type('yes\n')
     }
+    await untilMatch(terminal.output, /waiting for first-boot \(process \d+\), which is using apt/)
+    await host.exec(RELEASE_APT)
     await terminal.ended
+    assert.match(await host.exec('git --version'), /^git version/)
     assert.match(terminal.output(), /Docker is installed.*get its base image/s)
     assert.match(await host.exec('docker version --format "{{.Server.Version}}"'), /^\d+\.\d+/)
   })

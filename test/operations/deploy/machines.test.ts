@@ -63,6 +63,16 @@ describe('the first checks of host add', () => {
     assert.match(problem({ docker: 'missing', isDebian: false }), /neither Debian nor Ubuntu/)
   })
 
+  test('say what to do on another distribution, and do not advise installing a Docker that is there', () => {
+    const hint = (docker: MachineFacts['docker']) =>
+      findMachineProblem(machine(1, { docker, isDebian: false }), true)?.facts['hint'] as
+        | string
+        | undefined
+    assert.match(hint('missing') ?? '', /install Docker Engine there.*repeat this command/s)
+    assert.match(hint('unusable') ?? '', /^start it on that machine/)
+    assert.equal(hint('denied'), undefined)
+  })
+
   test('refuse another processor', () => assert.match(problem({ arch: 'armhf' }), /it is armhf/))
 
   test('do not offer to install over a Docker that is stopped', () => {

@@ -5,5 +5,5 @@ if ! command -v apt-get >/dev/null; then
   echo 'Docker is missing, and this is neither Debian nor Ubuntu' >&2
   exit 1
 fi
-apt-get update -q >&2
+LC_ALL=C apt-get update -q >&2
 apt-cache search --names-only '^docker(\.io|-cli)$'

@@ -31,6 +31,8 @@ docker_hints:
     step: "give the right user and key (ansible_user and --private-key), or put your key on the host: ssh-copy-id"
   - said: no route to host|connection (timed out|refused|reset|closed)|operation timed out|network is unreachable
     step: see whether it is switched on and lets ssh through, then run the same command again
+  - said: could not get lock|failed to lock apt
+    step: let the other program that uses apt there finish, then run the same command again
   - said: sudo|password is required|privilege escalation
     step: log in as root (ansible_user=root), or let the user use sudo and give its password with --ask-become-pass
   - said: no space left|disk is full

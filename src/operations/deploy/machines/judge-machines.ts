@@ -13,7 +13,8 @@ export const findMachineProblem = (
   const { at, arch, docker, canBecomeRoot } = machine
   if (arch !== '' && !isSupportedArch(arch)) return unsupportedProcessor({ name: at, arch })
   if (docker === 'usable') return undefined
-  if (docker !== 'unusable' || installsDocker) return findInstallObstacle(machine)
+  if (docker !== 'unusable' || (installsDocker && machine.isDebian))
+    return findInstallObstacle(machine)
   const start = 'start it on that machine: systemctl start docker'
   return new CommandError('failed', `${at} has Docker, but it does not answer this user`, {
     hint: canBecomeRoot ? start : `log in as root or as a user of the group docker, or ${start}`,
