@@ -3,7 +3,7 @@ import { LabError } from '../test/support/lab/errors.ts'
 import type { LabCommand } from './lab/command.ts'
 import { down, logs } from './lab/down.ts'
 import { exec } from './lab/exec.ts'
-import { cut, heal, loss, split } from './lab/faults.ts'
+import { cut, heal, loss, slow, split } from './lab/faults.ts'
 import { boot, kill, readdress, stop } from './lab/power.ts'
 import { ls, status } from './lab/status.ts'
 import { up } from './lab/up.ts'
@@ -15,6 +15,7 @@ const COMMANDS: LabCommand[] = [
   cut,
   split,
   loss,
+  slow,
   heal,
   kill,
   stop,

@@ -1,6 +1,7 @@
 import { parseArgs } from 'node:util'
 import type { LinkCut } from '../../test/support/lab/faults.ts'
 import { attachLab } from '../../test/support/lab/lab.ts'
+import { slowUplink } from '../../test/support/lab/slow-links.ts'
 import { expectArgs, type LabCommand, parseHostList } from './command.ts'
 
 const options = {
@@ -52,6 +53,18 @@ export const loss: LabCommand = {
     const [text = '', host] = args.length === 2 ? args : expectArgs(1, args)
     const percent = text === '' ? Number.NaN : Number(text)
     await (await attachLab(id)).loss(percent, host)
+    return 0
+  },
+}
+
+export const slow: LabCommand = {
+  name: 'slow',
+  usage: 'HOST',
+  about: 'give one host a link of 10 Mbit/s with round trips of 50 ms; heal does not undo it',
+  run: async (id, args) => {
+    const [host = ''] = expectArgs(1, args)
+    const lab = await attachLab(id)
+    await slowUplink(lab, lab.host(host))
     return 0
   },
 }
