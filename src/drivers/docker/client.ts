@@ -20,7 +20,7 @@ import { createSystemApi, type SystemApi } from './api/system.ts'
 import { createVolumeApi, type VolumeApi } from './api/volumes.ts'
 import type { CredentialStore } from './credentials.ts'
 import { type EngineEndpoint, unixEndpoint } from './endpoint/endpoint.ts'
-import { createConnection } from './transport/connection.ts'
+import { createConnection, type EngineConnection } from './transport/connection.ts'
 
 export type { BuildProgress, ImageBuildOptions } from './api/build.ts'
 export type { DockerEvent } from './api/events.ts'
@@ -47,7 +47,8 @@ export type Docker = SystemApi &
   BuildApi &
   EventApi &
   VolumeApi &
-  NetworkApi
+  NetworkApi &
+  Pick<EngineConnection, 'isRemote'>
 
 /**
  * A client for the engine at `socketPath` or `endpoint`. It connects at the first call and needs no
@@ -72,6 +73,7 @@ export const connectDocker = ({
   const containers = createContainerApi(engine)
   const containerAccess = { ...createExecApi(engine), ...createArchiveApi(engine) }
   return {
+    isRemote: engine.isRemote,
     ...createSystemApi(engine),
     ...containers,
     createContainer: (name, body) =>

@@ -1,6 +1,6 @@
 // Without a terminal each progress message is a line, and an image transfer reports every second.
 
-const MEGABYTES = /\d+(?: MB)? of (?:about |at most )?\d+ MB/g
+const MEGABYTES = /\d+(?: MB)? of (?:about |at most )?\d+ MB|\d+ MB so far/g
 const FIRST_INTERVAL_MS = 10_000
 
 export const withoutMegabytes = (message: string): string => message.replace(MEGABYTES, '')

@@ -1,3 +1,4 @@
+import { statSync } from 'node:fs'
 import type { BuildProgress, Docker } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { stableHash } from '../../lib/hash.ts'
@@ -41,7 +42,13 @@ export const buildBaseImage = async (
   const inputs = stableHash([version, content, baseId, arch])
   const previous = await docker.inspectImage(name)
   if (previous?.Config.Labels[INPUTS_LABEL] === inputs) return { built: false, inputs }
-  const context = () => packImageFiles([...files, ...listNodeFiles(node)])
+  const contextFiles = [...files, ...listNodeFiles(node)]
+  const context = () => packImageFiles(contextFiles)
+  const total = Math.ceil(
+    contextFiles.reduce((sum, { path }) => sum + statSync(path).size, 0) / 1e6,
+  )
+  const noteSent = (megabytes: number): void =>
+    note(`sending Node.js and Serfnode to the engine: ${megabytes} of about ${total} MB`)
   const options = {
     tag: name,
     buildArgs: { BASE: base, VERSION: version },
@@ -49,12 +56,13 @@ export const buildBaseImage = async (
     ...(platform !== undefined && { platform }),
   }
   let stepOutput = ''
-  const onProgress = ({ stream = '' }: BuildProgress): void => {
+  const onProgress = ({ stream = '', sentMegabytes }: BuildProgress): void => {
+    if (sentMegabytes !== undefined) noteSent(sentMegabytes)
     const isStep = /^Step \d/.test(stream)
     if (isStep) note(truncate(stream.trimEnd(), MAX_STEP_LENGTH))
     stepOutput = isStep ? '' : stepOutput + stream
   }
-  note('sending Node.js and Serfnode to the engine (about 130 MB)')
+  noteSent(0)
   await buildImage(docker, context, options, { onProgress, signal }).catch((error: unknown) => {
     throw explainFailedStep(error, stepOutput)
   })

@@ -13,7 +13,11 @@ export const createBuildOutput = (screen: Screen) => {
   let step: string | undefined
   let started = false
   return {
-    line({ stream, status, id }: BuildProgress): void {
+    line({ stream, status, id, sentMegabytes }: BuildProgress): void {
+      if (sentMegabytes !== undefined) {
+        progress.update(`sending the build context: ${sentMegabytes} MB so far`)
+        return
+      }
       if (status !== undefined && status !== '') {
         // Without a terminal, the progress bars of a pull would become thousands of lines.
         const isHiddenBar = id !== undefined && !screen.isTty

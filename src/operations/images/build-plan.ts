@@ -19,6 +19,8 @@ export type BuildRequest = {
   build: ComposeBuild
   source: Pick<BuildSource, 'dockerfile' | 'hasOwnIgnoreFile' | 'contexts'>
   engine: EngineFeatures
+  /** Whether the context crosses a network on its way to the engine. */
+  isRemote: boolean
   /** The value of DOCKER_BUILDKIT. */
   builderSetting: string | undefined
   memory: number | undefined
@@ -131,6 +133,15 @@ const prefersBuildkit = ({ build, source, builderSetting }: BuildRequest): boole
       source.hasOwnIgnoreFile ||
       isRemoteContext(build.context)
 
+/** To a remote engine, BuildKit sends only the files that have changed; the classic builder sends all. */
+const chooseBuilder = (request: BuildRequest): NonNullable<ImageBuildOptions['buildkit']> => {
+  const { engine, isRemote, builderSetting, memory } = request
+  if (needsBuildkit(request)) return true
+  if (buildkitLimitations(request).length > 0 || memory !== undefined) return false
+  if (prefersBuildkit(request)) return true
+  return isRemote && engine.hasBuildkit && !builderSetting ? 'if-available' : false
+}
+
 const findLimitations = (request: BuildRequest): Limitation[] => {
   const { build, source, engine } = request
   const keys = buildkitKeys(request)
@@ -202,8 +213,7 @@ export const planBuild = (request: BuildRequest): BuildPlan => {
     const message = `${service}: build.${key} needs ${needs}; this engine is ${engine.title}`
     throw new CommandError('configuration', message, { hint })
   }
-  const mayChoose = buildkitLimitations(request).length === 0 && memory === undefined
-  const buildkit = needsBuildkit(request) || (mayChoose && prefersBuildkit(request))
+  const buildkit = chooseBuilder(request)
   const advanced = advancedKeys(request).length > 0 ? toAdvancedOptions(request) : undefined
   const warnings = [
     ...cacheWarnings(request),

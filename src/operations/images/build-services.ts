@@ -1,3 +1,4 @@
+import { hostname } from 'node:os'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { type EngineFeatures, readEngineFeatures } from '../../drivers/docker/engine-features.ts'
 import { stableHash } from '../../lib/hash.ts'
@@ -30,14 +31,19 @@ type BuildDeps = { docker: Docker; context: OperationContext }
 
 type PreparedBuild = BuildPlan & { service: string; build: ComposeBuild; source: BuildSource }
 
-type SharedInputs = { flags: BuildFlags; engine: EngineFeatures; proxies: StringMap }
+type SharedInputs = {
+  flags: BuildFlags
+  engine: EngineFeatures
+  isRemote: boolean
+  proxies: StringMap
+}
 
 const SSH_CONTEXT = /^(?:ssh:\/\/|[\w.-]+@[\w.-]+:)/
 
 const prepareBuild = async (
   project: LoadedProject,
   service: string,
-  { flags, engine, proxies }: SharedInputs,
+  { flags, engine, isRemote, proxies }: SharedInputs,
   { err }: OperationContext,
 ): Promise<PreparedBuild> => {
   const { variables } = project.source
@@ -51,6 +57,7 @@ const prepareBuild = async (
     build,
     source,
     engine,
+    isRemote,
     builderSetting: variables['DOCKER_BUILDKIT'],
     memory: flags.memory,
   })
@@ -59,7 +66,15 @@ const prepareBuild = async (
     warn: (text) => warn(err, text),
   })
   const { dockerfileName: dockerfile, folders } = source
-  return { service, build, source, warnings, options: { ...options, dockerfile, folders, secrets } }
+  // Another Dockerfile or target reads other files, and BuildKit drops those that a build does not read.
+  const foldersKey = stableHash([
+    hostname(),
+    build.context,
+    build.dockerfile_inline === undefined ? build.dockerfile : service,
+    build.target,
+  ])
+  const resources = { dockerfile, folders, foldersKey, secrets }
+  return { service, build, source, warnings, options: { ...options, ...resources } }
 }
 
 /**
@@ -135,10 +150,11 @@ export const buildServices = async (
   if (services.length === 0) return []
   const { docker, context } = deps
   const [engine, proxies] = await Promise.all([readEngineFeatures(docker), readProxies(context)])
+  const inputs = { flags, engine, isRemote: docker.isRemote(), proxies }
   // Services that share an image usually share its `build` too, which then runs once.
   const builds = new Map<string, PreparedBuild>()
   for (const service of services) {
-    const prepared = await prepareBuild(project, service, { flags, engine, proxies }, context)
+    const prepared = await prepareBuild(project, service, inputs, context)
     const key = stableHash([prepared.options.tag, prepared.build])
     if (!builds.has(key)) builds.set(key, prepared)
   }

@@ -21,6 +21,7 @@ const startSession = async (t: TestContext) => {
   const session = await openSession({ upgrade: async () => ({ socket }) } as never, {
     operation: 'build',
     context: Readable.from([]),
+    onSent: () => {},
     logins: { forImage } as never,
     secrets: new Map([['npm', Buffer.from('the secret')]]),
     sshAgents: new Map([['default', 'unused.sock']]),
@@ -61,7 +62,7 @@ describe('a build gets from this machine', () => {
       { ...common, path: 'a', type: 'file', size: 7, read: () => [Buffer.from('content')] },
       { ...common, path: 'b', type: 'symlink', target: '../outside' },
     ]
-    const sync = createFileSync({ context: () => entries })
+    const sync = createFileSync({ context: () => entries }, () => {})
     const read = async (folder: string, entry: number, packetType = 1) => {
       const messages = toChunks(Buffer.concat([writeNumber(1, packetType), writeNumber(3, entry)]))
       const metadata = (key: string) => (key === 'dir-name' ? [folder] : [])

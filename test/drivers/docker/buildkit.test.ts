@@ -3,6 +3,7 @@ import type { Socket } from 'node:net'
 import { Readable } from 'node:stream'
 import { describe, test } from 'node:test'
 import { getString, readFields, writeBytes } from '../../../src/drivers/docker/buildkit/protobuf.ts'
+import { DockerError } from '../../../src/drivers/docker/errors.ts'
 import { buildImage } from '../../../src/operations/base-image/build-image.ts'
 import { chunked, http, malformed, withFakeEngine } from './fake-engine.ts'
 
@@ -37,6 +38,44 @@ describe('a BuildKit build', () => {
         assert.rejects(docker.buildImage(Readable.from([]), options), /with docker build/),
       { apiVersion: () => '1.60' },
     ))
+
+  test('that is only preferred is left to the classic builder if the engine has no sessions', async () => {
+    for (const version of ['1.41', '1.60']) {
+      await withFakeEngine(
+        noSessions(404, '{"aux":{"ID":"sha256:00"}}'),
+        async ({ docker, seen }) => {
+          await docker.buildImage(Readable.from([]), { tag: 'a', buildkit: 'if-available' })
+          assert.doesNotMatch(seen.at(-1) ?? '', /version=2/)
+        },
+        { apiVersion: () => version },
+      )
+    }
+  })
+
+  test('that is only preferred is repeated by the classic builder only if its frontend cannot be pulled', async () => {
+    const buildersTried = async (
+      buildkit: true | 'if-available',
+      message: string,
+      step?: string,
+    ) => {
+      const tried: unknown[] = []
+      const docker = {
+        buildImage: async (_: unknown, options: { buildkit: unknown }) => {
+          tried.push(options.buildkit)
+          throw new DockerError('bad-request', message, { facts: { step } })
+        },
+      }
+      const control = { onProgress: () => {}, signal: AbortSignal.timeout(60_000) }
+      const context = () => Readable.from([])
+      await assert.rejects(buildImage(docker as never, context, { tag: 'a', buildkit }, control))
+      return tried
+    }
+    const noFrontend = 'failed to resolve docker.io/docker/dockerfile:1'
+    assert.deepEqual(await buildersTried('if-available', noFrontend), ['if-available', false])
+    assert.deepEqual(await buildersTried(true, noFrontend), [true])
+    assert.deepEqual(await buildersTried('if-available', noFrontend, 'Step 2/2'), ['if-available'])
+    assert.deepEqual(await buildersTried('if-available', 'unknown instruction'), ['if-available'])
+  })
 
   test('is the fallback when the classic builder is not available', () =>
     withFakeEngine(

@@ -7,6 +7,7 @@ test('a transfer of five minutes prints six lines, and the next step is printed 
     'h2 is fetching image web (N of 325 MB from h1)',
     'h2 is fetching image web (N of at most 325 MB from h1)',
     'sending: N MB of about 325 MB',
+    'sending the build context: N MB so far',
   ]) {
     let second = 0
     const deservesLine = createTransferLineFilter(() => second * 1_000)

@@ -29,6 +29,7 @@ const plan = (build: Partial<ComposeBuild>, request: Partial<BuildRequest> = {})
     build: { context: '/shop', ...build },
     source: source('FROM base'),
     engine: OLD,
+    isRemote: false,
     builderSetting: undefined,
     memory: undefined,
     ...request,
@@ -39,6 +40,16 @@ describe('the builder', () => {
     assert.equal(plan({ args: { A: 'b' }, provenance: 'false' }).options.buildkit, false)
     for (const build of [SECRETS, { ssh: ['default'] }, { target: 'app' }, { cache_from: ['web'] }])
       assert.equal(plan(build).options.buildkit, true)
+  })
+
+  test('is BuildKit for a remote engine, unless the user, the engine or a key is against it', () => {
+    const remote = (build = {}, request = {}) =>
+      plan(build, { isRemote: true, ...request }).options.buildkit
+    assert.equal(remote(), 'if-available')
+    assert.equal(remote(SECRETS), true)
+    for (const request of [{ builderSetting: '0' }, { engine: PODMAN }, { memory: 1e9 }])
+      assert.equal(remote({}, request), false)
+    assert.equal(remote({ network: 'own' }), false)
   })
 
   test('follows DOCKER_BUILDKIT where either can build', () => {

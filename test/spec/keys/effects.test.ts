@@ -60,6 +60,7 @@ const toBuildOptions = (build: ComposeBuild) =>
       hasOwnIgnoreFile: false,
     },
     engine: { title: '', hasBuildkit: true, hasRecentBuildkit: true, hasContainerdStore: true },
+    isRemote: false,
     builderSetting: undefined,
     memory: undefined,
   }).options

@@ -41,7 +41,7 @@ export type ImageBuildOptions = SessionResources & {
   memory?: number | undefined
   /** Check the registry for a newer base image. */
   pull?: boolean
-  /** Use BuildKit instead of the classic builder. */
-  buildkit?: boolean
+  /** Use BuildKit instead of the classic builder. `if-available`: either can build this. */
+  buildkit?: boolean | 'if-available'
   advanced?: AdvancedBuildOptions | undefined
 }

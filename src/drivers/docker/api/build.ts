@@ -1,7 +1,8 @@
+import { Readable } from 'node:stream'
 import type { BuildKitSession } from '../buildkit/session.ts'
 import { createTraceReader } from '../buildkit/trace.ts'
 import { type CredentialStore, encodeAuthHeader } from '../credentials.ts'
-import { DockerError } from '../errors.ts'
+import { DockerError, isDockerError } from '../errors.ts'
 import { type EngineConnection, withIdleTimeout } from '../transport/connection.ts'
 import { isNoSuchImage, readProgress } from '../transport/progress.ts'
 import { malformedError } from '../transport/wire-errors.ts'
@@ -18,6 +19,8 @@ export type BuildProgress = {
   status?: string
   id?: string
   error?: string
+  /** Of the context so far, before compression. */
+  sentMegabytes?: number
   aux?: { ID?: string }
 }
 
@@ -43,10 +46,17 @@ export const createBuildApi = (
   connection: EngineConnection,
   logins?: CredentialStore,
 ): BuildApi => ({
-  async buildImage(context, options, { onProgress, idleTimeoutMs = IDLE_TIMEOUT_MS, signal } = {}) {
+  async buildImage(tar, options, { onProgress, idleTimeoutMs = IDLE_TIMEOUT_MS, signal } = {}) {
     const operation = `build image ${options.tag}`
+    const { prepareUpload } = await import('./build-upload.ts')
+    const { context, onSent } = prepareUpload(tar, connection, onProgress)
+    const resources = { ...options, operation, context, onSent, logins, signal }
     const session = options.buildkit
-      ? await openSession(connection, { ...options, operation, context, logins, signal })
+      ? await openSession(connection, resources).catch((error: unknown) => {
+          if (options.buildkit !== 'if-available' || !isDockerError(error, 'bad-request'))
+            throw error
+          return undefined
+        })
       : undefined
     const request = { operation, context, options, logins, session, idleTimeoutMs, signal }
     const build = options.advanced ? buildWithControlApi : buildWithEngineApi
@@ -56,6 +66,8 @@ export const createBuildApi = (
       throw malformedError(operation, 'the build finished without an image', '')
     } finally {
       session?.close()
+      // A build that failed early never requested the context.
+      if (tar instanceof Readable) tar.destroy()
     }
   },
 })
@@ -143,7 +155,7 @@ const openSession: typeof import('../buildkit/session.ts').openSession = async (
 const toBuildQuery = (options: ImageBuildOptions, session: BuildKitSession | undefined) => {
   const { tag, dockerfile, buildArgs, labels, platform, noCache = false, pull = false } = options
   return {
-    version: options.buildkit ? '2' : undefined,
+    version: session || options.buildkit === true ? '2' : undefined,
     session: session?.id,
     remote: options.remote ?? (session && (options.folders ? 'client-session' : session.uploadUrl)),
     t: tag,

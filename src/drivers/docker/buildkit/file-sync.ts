@@ -57,7 +57,10 @@ const statPacket = (entry: FolderEntry): Buffer =>
 const dataPacket = (id: number, data: Buffer | string = ''): Buffer =>
   Buffer.concat([writeNumber(1, PACKET.data), writeNumber(3, id), writeBytes(4, data)])
 
-export const createFileSync = (folders: Readonly<Record<string, SharedFolder>>): GrpcMethod =>
+export const createFileSync = (
+  folders: Readonly<Record<string, SharedFolder>>,
+  onSent: (bytes: number) => void,
+): GrpcMethod =>
   async function* ({ messages, metadata }) {
     const [name = ''] = metadata('dir-name')
     const folder = Object.hasOwn(folders, name) ? folders[name] : undefined
@@ -79,7 +82,10 @@ export const createFileSync = (folders: Readonly<Record<string, SharedFolder>>):
       const entry = entries[id]
       if (type !== PACKET.request || entry?.type !== 'file')
         throw new Error(`invalid request for entry ${id} of ${name}`)
-      for await (const chunk of entry.read()) if (chunk.length > 0) yield dataPacket(id, chunk)
+      for await (const chunk of entry.read()) {
+        if (chunk.length > 0) yield dataPacket(id, chunk)
+        onSent(chunk.length)
+      }
       yield dataPacket(id)
     }
   }

@@ -1,5 +1,4 @@
 import { randomUUID } from 'node:crypto'
-import { Readable } from 'node:stream'
 import type { CredentialStore } from '../credentials.ts'
 import type { EngineConnection } from '../transport/connection.ts'
 import { toConnectionError } from '../transport/wire-errors.ts'
@@ -13,6 +12,8 @@ import { createSshMethods } from './ssh-forward.ts'
 export type SessionResources = {
   /** By name. BuildKit reads the build context from `context`, and the Dockerfile from `dockerfile`. */
   folders?: Readonly<Record<string, SharedFolder>>
+  /** BuildKit keeps a copy of the folders under this key, and then requests only the changed files. */
+  foldersKey?: string
   /** For `RUN --mount=type=secret`, by id. */
   secrets?: ReadonlyMap<string, Buffer>
   /** For `RUN --mount=type=ssh`: the path of an agent's socket, by id. */
@@ -32,6 +33,8 @@ export type BuildKitSession = {
 type SessionOptions = SessionResources & {
   operation: string
   context: AsyncIterable<unknown>
+  /** Gets the size of each part of a file of `folders` that is sent. */
+  onSent(bytes: number): void
   logins: CredentialStore | undefined
   signal: AbortSignal | undefined
 }
@@ -53,7 +56,15 @@ const encodeCredentials = async (
 }
 
 const createMethods = (
-  { operation, context, logins, folders = {}, secrets, sshAgents = new Map() }: SessionOptions,
+  {
+    operation,
+    context,
+    onSent,
+    logins,
+    folders = {},
+    secrets,
+    sshAgents = new Map(),
+  }: SessionOptions,
   contextFailed: AbortController,
 ): Record<string, GrpcMethod> => ({
   '/grpc.health.v1.Health/Check': async function* () {
@@ -69,7 +80,7 @@ const createMethods = (
     yield writeBytes(1, secret)
   },
   ...createSshMethods(sshAgents),
-  [FILE_SYNC_METHOD]: createFileSync(folders),
+  [FILE_SYNC_METHOD]: createFileSync(folders, onSent),
   '/moby.upload.v1.Upload/Pull': async function* () {
     try {
       for await (const chunk of context as AsyncIterable<Buffer>) {
@@ -89,10 +100,11 @@ export const openSession = async (
   engine: EngineConnection,
   options: SessionOptions,
 ): Promise<BuildKitSession | undefined> => {
-  const { operation, signal } = options
+  const { operation, foldersKey = '', signal } = options
   const id = randomUUID()
   const headers = {
     'X-Docker-Expose-Session-Uuid': id,
+    'X-Docker-Expose-Session-Sharedkey': foldersKey,
     // The only method that BuildKit calls just if it is announced.
     'X-Docker-Expose-Session-Grpc-Method': FILE_SYNC_METHOD,
   }
@@ -104,10 +116,6 @@ export const openSession = async (
     id,
     uploadUrl: `http://buildkit-session/${id}`,
     contextFailed: contextFailed.signal,
-    close: () => {
-      socket.destroy()
-      // A build that failed early never requested the context.
-      if (options.context instanceof Readable) options.context.destroy()
-    },
+    close: () => socket.destroy(),
   }
 }

@@ -46,6 +46,8 @@ export type EngineStream = {
 }
 
 export type EngineConnection = {
+  /** Whether it is reached over a network, which may be slow. */
+  isRemote(): boolean
   /** For calls that read. */
   timeoutMs: number
   /** For calls that create, start or remove. */
@@ -151,6 +153,7 @@ export const createConnection = (endpoint: EngineEndpoint, timeoutMs: number): E
   }
 
   return {
+    isRemote: () => endpoint.target.socketPath === undefined,
     timeoutMs,
     writeTimeoutMs: 6 * timeoutMs,
     apiVersion,
