@@ -8,6 +8,7 @@ export const BUNDLES = {
   'module-host': 'events/handlers/module-host',
   'host-address': 'network/advertise/host-address',
   'host-probe': 'agent/host-probe',
+  'image-sender': 'operations/deploy/image-sender',
   'path-probe': 'runtime/mounts/probe',
 }
 

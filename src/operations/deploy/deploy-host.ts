@@ -52,7 +52,8 @@ export const deployHost = async (
   // Only once, because the token file may be a pipe.
   const joins = localHost ? undefined : await findClusterToJoin(local, options)
   const login = checked?.login ?? (await checkLogin(target.host, context.signal))
-  const provideImage = await planHostImage(target, context)
+  const machine = { ...target, login }
+  const provideImage = await planHostImage(machine, context)
   await clearExcludedHost(target.docker, context)
   await assertNoOtherHostNode(target.docker, target.host.at)
   const old = await findHostNode(target.docker)
@@ -66,7 +67,11 @@ export const deployHost = async (
     const files: FileToWrite[] = [{ name: OPEN_TO_HOSTS_FILE.slice(1), content: '', mode: 0o600 }]
     if (isAddressOpen) {
       // The trial runs in containers of this image.
-      await sendImage({ local: imageEngine, name: SERFNODE_IMAGE, progress, undo }, target, context)
+      await sendImage(
+        { local: imageEngine, name: SERFNODE_IMAGE, progress, undo },
+        machine,
+        context,
+      )
       const choice = await chooseAddresses({
         client: localHost,
         target,

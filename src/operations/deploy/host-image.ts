@@ -19,14 +19,15 @@ import {
   type ImageBuild,
   variantName,
 } from './choose-host-image.ts'
-import { findImageToDeploy } from './local-image.ts'
+import { findImageToDeploy, type LocalImage } from './local-image.ts'
 import type { LoginFacts } from './login-facts.ts'
 import type { OpenMachine } from './machines/with-machines.ts'
 import { findMissingImages } from './missing-images.ts'
+import { sendBetweenServers } from './send-between-servers.ts'
 import { transferImages } from './transfer-images.ts'
 import { type UndoLog, withUndoLog } from './undo-log.ts'
 
-type HostMachine = { docker: Docker; host: SshHost }
+type HostMachine = { docker: Docker; host: SshHost; login: LoginFacts }
 
 /**
  * Decides how the machine gets its image, without changing it. The returned function copies or
@@ -109,7 +110,10 @@ const copyVariant = async (
   })
 }
 
-/** Sends the image `name` of the engine `local`, unless the machine has it. */
+/**
+ * Sends the image `name` of the engine `local`, unless the machine has it. From another server it
+ * goes directly if it can, and so spares this machine's uplink.
+ */
 export const sendImage = async (
   {
     local,
@@ -117,10 +121,13 @@ export const sendImage = async (
     progress,
     undo,
   }: { local: Docker; name: string; progress: Progress; undo: UndoLog },
-  { docker: remote, host }: HostMachine,
+  { docker: remote, host, login }: HostMachine,
   context: OperationContext,
 ): Promise<void> => {
   const engines = { local, remote, progress, signal: context.signal }
   const missing = await findMissingImages(await findImageToDeploy(local, name), [], engines)
-  await transferImages(missing, { ...engines, hostName: host.at, undo }, context)
+  const sendDirectly = local.isRemote()
+    ? (image: LocalImage) => sendBetweenServers(image, { ...engines, host, login }, context.err)
+    : undefined
+  await transferImages(missing, { ...engines, hostName: host.at, undo, sendDirectly }, context)
 }

@@ -1,8 +1,7 @@
-import { pipeline } from 'node:stream/promises'
-import { createGzip } from 'node:zlib'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { loadMissingLayers } from '../../drivers/docker/transfer/load-missing-layers.ts'
 import { type LayerOmission, omitLayers } from '../../drivers/docker/transfer/omit-layers.ts'
+import { compress, countBytes, MEGABYTE } from '../../drivers/docker/transfer/streams.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
 import type { OperationContext } from '../context.ts'
 import type { LocalImage } from './local-image.ts'
@@ -17,35 +16,16 @@ type ImageTransfer = {
   hostName: string
   progress: Progress
   undo: UndoLog
+  /** Tried first. Resolves to the bytes sent, or to undefined if the image has not arrived. */
+  sendDirectly?: ((image: LocalImage) => Promise<number | undefined>) | undefined
 }
-
-const MEGABYTE = 1e6
 
 const megabytes = (bytes: number): string => `${Math.round(bytes / MEGABYTE)} MB`
-
-/** Passes the chunks through and reports the size of each. */
-async function* countBytes(
-  bytes: AsyncIterable<Buffer>,
-  onChunk: (size: number) => void,
-): AsyncGenerator<Buffer> {
-  for await (const chunk of bytes) {
-    onChunk(chunk.length)
-    yield chunk
-  }
-}
-
-const compress = (bytes: AsyncIterable<Buffer>): AsyncIterable<Buffer> => {
-  const gzip = createGzip({ level: GZIP_LEVEL })
-  pipeline(bytes, gzip).catch(() => {
-    // Whoever reads the stream gets the same error.
-  })
-  return gzip
-}
 
 /** Streams to the remote engine, compressed, those layers of the images that it lacks. */
 export const transferImages = async (
   images: readonly LocalImage[],
-  { local, remote, hostName, progress, undo }: ImageTransfer,
+  { local, remote, hostName, progress, undo, sendDirectly }: ImageTransfer,
   { err, signal }: Pick<OperationContext, 'err' | 'signal'>,
 ): Promise<void> => {
   if (images.length === 0) return
@@ -82,11 +62,13 @@ export const transferImages = async (
           progress.update(`sending ${name} to ${hostName}: ${share}`)
         },
       )
-      return countBytes(compress(archive), (size) => {
+      return countBytes(compress(archive, GZIP_LEVEL), (size) => {
         sent += size
       })
     }
-    await loadMissingLayers(remote, { image, name, save }, signal)
+    const sentDirectly = await sendDirectly?.({ name, image })
+    if (sentDirectly === undefined) await loadMissingLayers(remote, { image, name, save }, signal)
+    else sent += sentDirectly
   }
   progress.done()
   const seconds = ((performance.now() - started) / 1000).toFixed(1)

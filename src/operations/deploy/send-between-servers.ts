@@ -1,0 +1,140 @@
+// Copies the image of Serfnode from a host to a new machine, without passing it through this one. The
+// new machine listens at the gossip port, which must be open for the hosts anyway. The image is no
+// secret, so it travels in clear; its hash travels over ssh, and is checked before the image is loaded.
+import type { Docker } from '../../drivers/docker/client.ts'
+import type { SshHost } from '../../drivers/docker/endpoint/ssh.ts'
+import { helperConfig } from '../../drivers/docker/helpers/helper-config.ts'
+import {
+  readFirstLogLine,
+  removeHelper,
+  runHelper,
+} from '../../drivers/docker/helpers/lifecycle.ts'
+import { imageFingerprint } from '../../drivers/docker/image-fingerprint.ts'
+import { MEGABYTE } from '../../drivers/docker/transfer/streams.ts'
+import { describeError } from '../../lib/errors.ts'
+import { printable } from '../../lib/terminal/printable.ts'
+import type { Progress } from '../../lib/terminal/progress.ts'
+import type { Screen } from '../../lib/terminal/screen.ts'
+import { deadlineSignal } from '../../lib/time.ts'
+import { LABEL } from '../../runtime/labels.ts'
+import { SERFNODE_IMAGE } from '../base-image/base-image.ts'
+import { GOSSIP_PORT } from '../run-node/gossip-port.ts'
+import { DEFAULT_DOCKER_SOCKET } from '../run-node/host-path.ts'
+import type { SendRequest } from './image-sender/main.ts'
+import type { LocalImage } from './local-image.ts'
+import type { LoginFacts } from './login-facts.ts'
+
+type Servers = {
+  /** The engine that has the image. */
+  local: Docker
+  remote: Docker
+  host: SshHost
+  login: LoginFacts
+  progress: Progress
+  signal: AbortSignal
+}
+
+const RECEIVER = 'serfnode-receiver'
+const TIMEOUT_MS = 30 * 60_000
+const SILENCE_SECONDS = 20
+
+/** Copies `size` bytes from the connection that begins with `hash`, and reports each megabyte. */
+const RECEIVE_PROGRAM = String.raw`
+my ($hash, $size) = @ARGV;
+my ($AF_INET, $SOCK_STREAM, $received) = (2, 1, 0);
+$SIG{ALRM} = sub { die "nothing arrived at TCP port ${GOSSIP_PORT} for ${SILENCE_SECONDS} s\n" };
+alarm ${SILENCE_SECONDS};
+socket(my $listener, $AF_INET, $SOCK_STREAM, 0) or die "socket: $!\n";
+bind($listener, pack("S n x12", $AF_INET, ${GOSSIP_PORT})) && listen($listener, 16) or die "listen: $!\n";
+while (accept(my $peer, $listener)) {
+  vec(my $readable = "", fileno $peer, 1) = 1;
+  my $bytes;
+  next unless select($readable, undef, undef, 2) && sysread($peer, $bytes, 64) && $bytes eq $hash;
+  syswrite($peer, "ok");
+  while ($received < $size) {
+    alarm ${SILENCE_SECONDS};
+    my $count = sysread($peer, $bytes, 65536) or die "the connection ended early\n";
+    print $bytes or die "write: $!\n";
+    print STDERR "received $received\n" if ($received += $count) % ${MEGABYTE} < $count;
+  }
+  exit;
+}`
+
+/**
+ * Only a port that Docker publishes passes ufw, and the machine has no image yet, so the receiver's
+ * image is the machine's own Perl. The archive has no name, so it cannot be left behind.
+ */
+export const receiveScript = (hash: string, size: number): string => `
+clean_up() { docker rm -f ${RECEIVER}; docker rmi ${RECEIVER}; }
+main() {
+  clean_up >/dev/null 2>&1
+  trap 'clean_up >/dev/null 2>&1' EXIT
+  trap 'exit 1' HUP INT PIPE TERM
+  set -e
+  file=$(mktemp -p /var/tmp); exec 3>"$file" 4<"$file" 5<"$file"; rm "$file"
+  perl=$(command -v perl) || { echo 'it has no Perl'; exit 1; }
+  tar -chf - "$perl" $(ldd "$perl" | grep -o '/[^ ]*') 2>/dev/null | docker import - ${RECEIVER} >/dev/null
+  docker run --name ${RECEIVER} --label ${LABEL.helper}=image-receiver --log-driver none --read-only \\
+    --user 65534 --cap-drop ALL -p ${GOSSIP_PORT}:${GOSSIP_PORT} \\
+    ${RECEIVER} "$perl" -e '${RECEIVE_PROGRAM}' ${hash} ${size} >&3
+  [ "$(sha256sum <&4)" = '${hash}  -' ] || { echo 'the archive was changed on its way'; exit 1; }
+  docker load -q <&5
+}
+main </dev/null
+`
+
+const senderConfig = (request: SendRequest) =>
+  helperConfig({
+    Image: SERFNODE_IMAGE,
+    User: '0:0',
+    Entrypoint: ['/usr/local/bin/node', '/usr/lib/serfnode/image-sender.cjs'],
+    Cmd: [JSON.stringify(request)],
+    Labels: { [LABEL.helper]: 'image-sender' },
+    HostConfig: {
+      AutoRemove: true,
+      Mounts: [{ Type: 'bind', Source: request.socketPath, Target: request.socketPath }],
+    },
+  })
+
+const send = async ({ name, image }: LocalImage, servers: Servers): Promise<number> => {
+  const { local, remote, host, login, progress } = servers
+  const signal = deadlineSignal(TIMEOUT_MS, servers.signal)
+  const known = [login.given, ...(login.interfaces ?? []).map(({ address }) => address)]
+  const addresses = [...new Set(known.filter((address) => address !== undefined))]
+  const request = { socketPath: DEFAULT_DOCKER_SOCKET, image: name, addresses, port: GOSSIP_PORT }
+  const step = `sending ${name} to ${host.at}, from server to server`
+  progress.update(`${step}: Docker is packing it`)
+  return runHelper(local, { config: senderConfig(request) }, async (id) => {
+    let lastLine = (await readFirstLogLine(local, id, signal)) ?? 'the sender printed nothing'
+    const [, hash, size] = /^([0-9a-f]{64}) (\d{1,12})$/.exec(lastLine) ?? []
+    if (hash === undefined) throw new Error(lastLine)
+    const megabytes = (bytes: unknown): number => Math.round(Number(bytes) / MEGABYTE)
+    const onLine = (line: string): void => {
+      const [, received] = /^received (\d+)$/.exec(line) ?? []
+      if (received) progress.update(`${step}: ${megabytes(received)} of ${megabytes(size)} MB`)
+      else if (!/^$|level=error|^Run 'docker/.test(line)) lastLine = line
+    }
+    // After an interrupt, the script goes on until its container ends.
+    const code = await host
+      .run(receiveScript(hash, Number(size)), onLine, signal)
+      .finally(() => removeHelper(remote, RECEIVER))
+    const loaded = code === 0 && (await remote.inspectImage(name))
+    if (loaded && imageFingerprint(loaded) === imageFingerprint(image)) return Number(size)
+    throw new Error(lastLine)
+  })
+}
+
+/** Resolves to the bytes sent. If the image has not arrived, says why, and resolves to undefined. */
+export const sendBetweenServers = (
+  image: LocalImage,
+  servers: Servers,
+  err: Screen,
+): Promise<number | undefined> =>
+  send(image, servers).catch((error: unknown) => {
+    servers.signal.throwIfAborted()
+    const cause = printable(describeError(error))
+    err.line(
+      `${image.name} passes through this machine, since ${servers.host.at} cannot get it directly: ${cause}`,
+    )
+    return undefined
+  })
