@@ -71,6 +71,12 @@ export const SECTIONS: readonly FigureSection[] = [
       'Docker Swarm runs the same file as [Serfnode](../docs/operate/servers.md) in a second lab, with its default timeouts and `endpoint_mode: dnsrr`. All hosts share the CPUs of one machine.',
   },
   {
+    title: 'A slow link',
+    scenarios: ['slow-uplink', 'visitor-upload'],
+    about:
+      'The link of the laptop or visitor has round trips of 50 ms and a limited rate. The servers reach each other without either.',
+  },
+  {
     title: 'Faults under a running app',
     scenarios: ['faults'],
     about:

@@ -41,11 +41,13 @@ import { relay } from './relay.ts'
 import { roleFailover } from './role-failover.ts'
 import { serf } from './serf.ts'
 import { services } from './services.ts'
+import { laptopUplink } from './slow-uplink.ts'
 import { ssh } from './ssh.ts'
 import { start } from './start.ts'
 import { stop } from './stop.ts'
 import { takeover, takeoverTwoHosts } from './takeover.ts'
 import { tombstones } from './tombstones.ts'
+import { visitorUpload } from './visitor-upload.ts'
 
 /** The scenarios, in the order in which they run. */
 export const SCENARIOS: readonly Scenario[] = [
@@ -92,6 +94,8 @@ export const SCENARIOS: readonly Scenario[] = [
   dataFiles,
   dataScattered,
   imageUpdate,
+  laptopUplink,
+  visitorUpload,
   hostCost,
   hundredHosts,
   growth,
