@@ -57,13 +57,12 @@ describe('installing Docker on a bare host', { skip: noLab() }, () => {
   test('installs Docker, and Python for Ansible, from the distribution, once apt is free', async () => {
     await host.exec(HOLD_APT)
     const installation = controlMachine.run(
-      `touch /tmp/log; ${INSTALL} >/tmp/log; status=$?; cat /tmp/log; exit $status`,
+      `export PYTHONUNBUFFERED=1; ${INSTALL} >/tmp/log; status=$?; cat /tmp/log; exit $status`,
     )
     await untilMatch(
       async () => (await controlMachine.run('cat /tmp/log')).stdout,
       /RETRYING.* apt is busy/,
-    )
-    await host.exec(RELEASE_APT)
+    ).finally(() => host.exec(RELEASE_APT))
     const { code, stdout } = await installation
     assert.equal(code, 0, stdout.slice(-3000))
     assert.match(await host.exec('docker version --format "{{.Server.Version}}"'), /^\d+\.\d+/)
