@@ -8,6 +8,7 @@ import { connect, type Socket } from 'node:net'
 import { pipeline } from 'node:stream/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createGzip } from 'node:zlib'
+import { deadlineSignal } from '../../../lib/time.ts'
 
 export type SendRequest = { socketPath: string; image: string; addresses: string[]; port: number }
 
@@ -55,7 +56,7 @@ const dial = async (
 const main = async (request: SendRequest): Promise<void> => {
   const [hash, size] = await pack(request)
   process.stdout.write(`${hash} ${size}\n`)
-  const signal = AbortSignal.timeout(DIAL_TIMEOUT_MS)
+  const signal = deadlineSignal(DIAL_TIMEOUT_MS)
   const socket = await Promise.any(
     request.addresses.map((address) => dial(address, request.port, hash, signal)),
   )
