@@ -1,7 +1,9 @@
 #!/bin/sh
-':' //; for _sn do shift; case $_sn in --env-file*) _sn=serfnode:$_sn; esac; set -- "$@" "$_sn"; done; exec node -- "$0" "$@"
+':' //; for _sn do shift; case $_sn in --env-file*) _sn=serfnode:$_sn; esac; set -- "$@" "$_sn"; done
+':' //; export _SERFNODE_ENV="$({ grep -az '^\([0-9]\|[^=]*[^[:alnum:]_=]\)' | base64; } 2>/dev/null </proc/self/environ)"
+':' //; exec node -- "$0" "$@"
 
-// The line above is a comment to Node.js, and all that `sh` runs. It keeps our arguments from Node.js
+// The lines above are comments to Node.js, and all that `sh` runs. They keep our arguments from Node.js
 // (see src/lib/launcher/hidden-flags.ts). `env -S` could pass on only `--`, and BusyBox lacks it.
 //
 // Starts the command: dist/cli.cjs, which a package brings along and a checkout makes of its sources.
@@ -11,6 +13,15 @@ import { fileURLToPath, pathToFileURL } from 'node:url'
 import { exitIfUnsupported } from '../scripts/supported.mjs'
 
 exitIfUnsupported()
+
+// dash passes on no variable with a name like `discovery.type`, so those come encoded.
+for (const entry of Buffer.from(process.env._SERFNODE_ENV ?? '', 'base64')
+  .toString()
+  .split('\0')) {
+  const [name, value] = entry.split(/=(.*)/s)
+  if (value !== undefined) process.env[name] ??= value
+}
+delete process.env._SERFNODE_ENV
 
 const pathOf = (file) => fileURLToPath(new URL(`../${file}`, import.meta.url))
 

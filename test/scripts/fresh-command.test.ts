@@ -57,6 +57,18 @@ describe('the CLI of a checkout', () => {
     assert.match(await serfnode('version'), /^changed\n/)
   })
 
+  test('gets the variables whose names a shell cannot have, although it starts in one', async () => {
+    const variables = { 'discovery.type': 'single\nnode=é', '1st': '' }
+    const services = { search: { image: 'search', environment: Object.keys(variables) } }
+    await writeFile(join(root, 'compose.yaml'), JSON.stringify({ services }))
+    const { stdout } = await promisify(execFile)(
+      join(root, 'bin/serfnode.mjs'),
+      ['config', '--format', 'json'],
+      { cwd: root, env: { ...process.env, ...variables }, timeout: 60_000 },
+    )
+    assert.deepEqual(JSON.parse(stdout).services.search.environment, variables)
+  })
+
   test("is bundled whatever the current folder's tsconfig.json says", async () => {
     const cwd = join(root, 'app')
     await mkdir(cwd)

@@ -16,9 +16,9 @@ test('a launcher hides each flag that Node.js would take, and the command gets e
   assert.deepEqual(hidden.map(revealFlag), words)
 })
 
-test("the package's launcher hides them in the same way, and needs nothing but sh for it", () => {
+test("the package's launcher hides them in the same way", () => {
   assert.deepEqual(readFileSync(join(ROOT, 'bin/serfnode.mjs'), 'utf8').split('\n', 2), [
     '#!/bin/sh',
-    `':' //; ${HIDE_FLAGS}; exec node -- "$0" "$@"`,
+    `':' //; ${HIDE_FLAGS}`,
   ])
 })
