@@ -17,6 +17,7 @@ const READERS = {
   'spec/yaml/syntax-errors.ts': 'the YAML parser',
   'cluster/rpc/errors.ts': 'OpenSSL',
   'runtime/volumes/copies/workspace.ts': 'rsync',
+  'runtime/ingress/lego-failure.ts': 'lego',
   'dashboard/model/hosts.ts': 'none: it only leaves out a text that is shown twice',
 }
 

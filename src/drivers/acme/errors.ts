@@ -32,3 +32,13 @@ export const isAcmeProblem = (error: unknown, type: string): boolean =>
 
 /** Let's Encrypt validates from several locations. This says that the first has succeeded, and others not. */
 export const SECONDARY_VALIDATION = 'During secondary validation: '
+
+export const isSecondaryValidation = ({ message }: AcmeError): boolean =>
+  message.startsWith(SECONDARY_VALIDATION)
+
+/** lego shows no headers, but Let's Encrypt repeats `Retry-After` in its text. */
+export const readRateLimit = (reason: string, nowMs: number) => {
+  if (!reason.includes('acme:error:rateLimited')) return undefined
+  const ms = Date.parse(/retry after ([\d: -]+ UTC)/.exec(reason)?.[1] ?? '') - nowMs
+  return { type: 'rateLimited', retryAfterMs: ms > 0 ? ms : undefined }
+}

@@ -1,6 +1,6 @@
 import { Resolver } from 'node:dns/promises'
 import { isAddress } from '../../lib/ip.ts'
-import { type AcmeError, SECONDARY_VALIDATION } from './errors.ts'
+import { type AcmeError, isSecondaryValidation, SECONDARY_VALIDATION } from './errors.ts'
 
 /**
  * Where a failed challenge has gone: the address that the authority tells, or else those that this
@@ -23,8 +23,8 @@ export const findTargets = async (
 }
 
 /** In a secondary validation, the record has the address that worked, and the detail the one that failed. */
-const findToldAddress = ({ message, facts }: AcmeError): string | undefined => {
-  if (!message.startsWith(SECONDARY_VALIDATION)) return facts.address
-  const [first = ''] = message.slice(SECONDARY_VALIDATION.length).split(': ')
+const findToldAddress = (error: AcmeError): string | undefined => {
+  if (!isSecondaryValidation(error)) return error.facts.address
+  const [first = ''] = error.message.slice(SECONDARY_VALIDATION.length).split(': ')
   return isAddress(first) ? first : undefined
 }

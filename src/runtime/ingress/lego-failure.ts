@@ -36,13 +36,6 @@ const listSpellings = (value: string): string[] =>
     ...(value.match(/[\w+-]{8,}/g) ?? []),
   ].filter((text) => text.length >= MIN_VALUE_LENGTH)
 
-/** lego shows no headers, but Let's Encrypt repeats `Retry-After` in its text. */
-export const readRateLimit = (reason: string, nowMs: number) => {
-  if (!reason.includes('acme:error:rateLimited')) return undefined
-  const ms = Date.parse(/retry after ([\d: -]+ UTC)/.exec(reason)?.[1] ?? '') - nowMs
-  return { type: 'rateLimited', retryAfterMs: ms > 0 ? ms : undefined }
-}
-
 /** What lego says if it finds no zone or the wrong one, or does not see its record. */
 const LOOKUP_FAILURE =
   /\bzone\b|start of authority|nameserver|propagation:|\bNS \S+ (returned|did)/i

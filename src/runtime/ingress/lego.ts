@@ -1,14 +1,14 @@
 // Orders one certificate by DNS-01, in a container of lego. The account's key and the credentials go
 // through its standard input into memory, so neither `docker inspect` nor a disk has them.
 import { text } from 'node:stream/consumers'
-import { AcmeError } from '../../drivers/acme/errors.ts'
+import { AcmeError, readRateLimit } from '../../drivers/acme/errors.ts'
 import { type Docker, isDockerError } from '../../drivers/docker/client.ts'
 import { removeHelper } from '../../drivers/docker/helpers/lifecycle.ts'
 import { describeError, SerfnodeError } from '../../lib/errors.ts'
 import { deadlineSignal } from '../../lib/time.ts'
 import { startAttachedHelper } from '../attached-helper.ts'
 import { LABEL } from '../labels.ts'
-import { adviseOnResolvers, describeLegoFailure, readRateLimit } from './lego-failure.ts'
+import { adviseOnResolvers, describeLegoFailure } from './lego-failure.ts'
 import { LEGO_COMMAND, type LegoOrder, toLegoInput } from './lego-script.ts'
 
 /** Its message has no credentials. */

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { readRateLimit } from '../../../src/drivers/acme/errors.ts'
 import {
   adviseOnResolvers,
   describeLegoFailure,
-  readRateLimit,
 } from '../../../src/runtime/ingress/lego-failure.ts'
 
 const ENVIRONMENT = { TOKEN: 'a"b c/d', TOKENS: 'a.org:first-token,b.org:second-token', TTL: '40' }

@@ -1,5 +1,5 @@
 // Turns the error of an order into its cause and the next step. Pure.
-import { AcmeError, SECONDARY_VALIDATION } from '../../../drivers/acme/errors.ts'
+import { AcmeError, isSecondaryValidation } from '../../../drivers/acme/errors.ts'
 import { describeError } from '../../../lib/errors.ts'
 import { isAddress, normalizeIp } from '../../../lib/ip.ts'
 import { HOUR_MS } from '../../../policies/certificates/limits.ts'
@@ -62,7 +62,7 @@ const explainValidation = (error: AcmeError, facts: FailureFacts): string => {
   if (type === 'dns')
     return `the authority finds no usable address for ${name}; check its public DNS records`
   const port = settings.ports.http === 80 ? 'port 80' : `port ${settings.ports.http}`
-  const advice = error.message.startsWith(SECONDARY_VALIDATION)
+  const advice = isSecondaryValidation(error)
     ? `only some of the authority's locations get through; open port 80 to all countries and networks`
     : type === 'connection'
       ? `port 80 is closed to the authority; let it through to ${port} of the hosts`
