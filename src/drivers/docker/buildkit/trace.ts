@@ -58,7 +58,8 @@ export const createTraceReader = (operation: string) => {
     ...getMessages(response, 1).flatMap(onVertex),
     ...getMessages(response, 2).flatMap((status) => {
       const [id, text] = [getString(status, 1), getString(status, 3)]
-      return text === '' ? [] : [{ id, status: text }]
+      // The session reports the upload of the context, with its size.
+      return text === '' || text === 'transferring' ? [] : [{ id, status: text }]
     }),
     ...getMessages(response, 3).flatMap((log) => writeOutput(getString(log, 1), getString(log, 4))),
   ]
