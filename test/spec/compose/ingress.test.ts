@@ -116,5 +116,5 @@ test('the resolvers of x-serfnode.acme_dns are addresses with an optional port',
     '[192.0.2.1]:53',
     '::1,::2',
   ])
-    await refuses(load([text]), '1:.*the address of a DNS resolver')
+    await refuses(load([text]), '1:.*the IP address of a DNS resolver')
 })

@@ -111,7 +111,8 @@ const environment = ({ lookup }: ParseContext): ValueParser<Record<string, strin
 })
 
 const resolver = scalar({
-  expected: 'the address of a DNS resolver, such as 9.9.9.9 or 192.0.2.1:5353',
+  expected:
+    'the IP address of a DNS resolver, such as 9.9.9.9 or 192.0.2.1:5353, or a list of them',
   parse: (text) => (isDnsResolver(text) ? text : undefined),
 })
 

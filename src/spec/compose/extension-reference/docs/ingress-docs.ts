@@ -89,7 +89,7 @@ services:
           "The image of lego, which is pulled at the first order. Another image needs `/lego` of version 4 and BusyBox's commands. It gets the key of the ACME account.",
       },
       resolvers: {
-        type: 'address with an optional port, or a list of them',
+        type: 'IP address with an optional port, or a list of them',
         default: "the host's",
         meaning:
           "The DNS resolvers through which lego finds the public zone and checks its record, such as `9.9.9.9`. Set it if the hosts' own resolver has an inner zone of the same name (split DNS).",
