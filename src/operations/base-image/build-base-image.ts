@@ -1,6 +1,7 @@
 import { statSync } from 'node:fs'
 import type { BuildProgress, Docker } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
+import { MEGABYTE } from '../../drivers/docker/transfer/streams.ts'
 import { stableHash } from '../../lib/hash.ts'
 import { truncate } from '../../lib/terminal/text-width.ts'
 import { CONTENT_LABEL, readBuildIdentity } from './build-identity.ts'
@@ -45,7 +46,7 @@ export const buildBaseImage = async (
   const contextFiles = [...files, ...listNodeFiles(node)]
   const context = () => packImageFiles(contextFiles)
   const total = Math.ceil(
-    contextFiles.reduce((sum, { path }) => sum + statSync(path).size, 0) / 1e6,
+    contextFiles.reduce((sum, { path }) => sum + statSync(path).size, 0) / MEGABYTE,
   )
   const noteSent = (megabytes: number): void =>
     note(`sending Node.js and Serfnode to the engine: ${megabytes} of about ${total} MB`)

@@ -10,7 +10,7 @@ import {
   runHelper,
 } from '../../drivers/docker/helpers/lifecycle.ts'
 import { imageFingerprint } from '../../drivers/docker/image-fingerprint.ts'
-import { MEGABYTE } from '../../drivers/docker/transfer/streams.ts'
+import { MEGABYTE, toMegabytes } from '../../drivers/docker/transfer/streams.ts'
 import { describeError } from '../../lib/errors.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
@@ -108,10 +108,10 @@ const send = async ({ name, image }: LocalImage, servers: Servers): Promise<numb
     let lastLine = (await readFirstLogLine(local, id, signal)) ?? 'the sender printed nothing'
     const [, hash, size] = /^([0-9a-f]{64}) (\d{1,12})$/.exec(lastLine) ?? []
     if (hash === undefined) throw new Error(lastLine)
-    const megabytes = (bytes: unknown): number => Math.round(Number(bytes) / MEGABYTE)
+    const total = toMegabytes(Number(size))
     const onLine = (line: string): void => {
       const [, received] = /^received (\d+)$/.exec(line) ?? []
-      if (received) progress.update(`${step}: ${megabytes(received)} of ${megabytes(size)} MB`)
+      if (received) progress.update(`${step}: ${toMegabytes(Number(received))} of ${total} MB`)
       else if (!/^$|level=error|^Run 'docker/.test(line)) lastLine = line
     }
     // After an interrupt, the script goes on until its container ends.

@@ -1,7 +1,12 @@
 import type { Docker } from '../../drivers/docker/client.ts'
 import { loadMissingLayers } from '../../drivers/docker/transfer/load-missing-layers.ts'
 import { type LayerOmission, omitLayers } from '../../drivers/docker/transfer/omit-layers.ts'
-import { compress, countBytes, MEGABYTE } from '../../drivers/docker/transfer/streams.ts'
+import {
+  compress,
+  countBytes,
+  MEGABYTE,
+  toMegabytes,
+} from '../../drivers/docker/transfer/streams.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
 import type { OperationContext } from '../context.ts'
 import type { LocalImage } from './local-image.ts'
@@ -20,7 +25,7 @@ type ImageTransfer = {
   sendDirectly?: ((image: LocalImage) => Promise<number | undefined>) | undefined
 }
 
-const megabytes = (bytes: number): string => `${Math.round(bytes / MEGABYTE)} MB`
+const megabytes = (bytes: number): string => `${toMegabytes(bytes)} MB`
 
 /** Streams to the remote engine, compressed, those layers of the images that it lacks. */
 export const transferImages = async (

@@ -4,6 +4,8 @@ import { createGzip } from 'node:zlib'
 
 export const MEGABYTE = 1e6
 
+export const toMegabytes = (bytes: number): number => Math.round(bytes / MEGABYTE)
+
 /** Passes the chunks through and reports the size of each. */
 export async function* countBytes(
   bytes: AsyncIterable<Buffer>,
