@@ -14,7 +14,7 @@ import type { LocalContainer, LocalReplicas } from '../scheduler/claims.ts'
 import type { ObservedMember } from '../scheduler/liveness.ts'
 import type { HostFacts, HostRecord } from '../scheduler/state.ts'
 import type { LocalVolumes } from '../scheduler/volumes/volume-records.ts'
-import { capabilityLabels, VERSION_LABEL } from '../spec/service/capabilities.ts'
+import { capabilityLabels, VERSION_LABEL } from '../spec/versions/capabilities.ts'
 
 export type GossipedMember = Pick<Member, 'id' | 'addr' | 'tags' | 'refused'> &
   Pick<ObservedMember, 'status'>

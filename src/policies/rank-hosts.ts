@@ -1,5 +1,5 @@
 import type { ClusterView } from '../scheduler/view.ts'
-import { advertisedCapabilities } from '../spec/service/capabilities.ts'
+import { advertisedCapabilities } from '../spec/versions/capabilities.ts'
 
 /** The ids of the hosts that can act for a policy, in an order on which all hosts agree. */
 export const rankHosts = ({ state, liveness }: ClusterView, capability: string): string[] =>

@@ -1,6 +1,7 @@
 // A host is gone for good once it has run `serfnode leave`, or `serfnode host rm` has removed it.
 // Its absence is then no failure.
-import { advertisedCapabilities, REMOVAL_CAPABILITY } from '../spec/service/capabilities.ts'
+import { REMOVAL_CAPABILITY } from '../spec/service/capabilities.ts'
+import { advertisedCapabilities } from '../spec/versions/capabilities.ts'
 import type { ClusterState } from './state.ts'
 
 type HostRecords = Pick<ClusterState, 'hosts' | 'hostSpecs'>

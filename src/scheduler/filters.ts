@@ -2,16 +2,16 @@
 // passes, or else the reason, worded to follow the host's name: "h2 is drained".
 
 import {
-  constraintCapability,
-  describeCapability,
-  selectsHosts,
-} from '../spec/service/capabilities.ts'
-import {
   hostBoundResources,
   isSystemSpec,
   maxReplicasPerHost,
   type PlacementConstraint,
 } from '../spec/service/service-spec.ts'
+import {
+  constraintCapability,
+  describeCapability,
+  selectsHosts,
+} from '../spec/versions/capabilities.ts'
 import { checkNetworks } from './addresses/host-fit.ts'
 import { checkPaths } from './mounted-paths.ts'
 import {

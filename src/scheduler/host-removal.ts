@@ -1,7 +1,8 @@
 // A host that `serfnode host rm` has removed stays out. Its id never returns: a machine that is added
 // again gets a new one.
 import { stableHash } from '../lib/hash.ts'
-import { advertisedCapabilities, REMOVAL_CAPABILITY } from '../spec/service/capabilities.ts'
+import { REMOVAL_CAPABILITY } from '../spec/service/capabilities.ts'
+import { advertisedCapabilities } from '../spec/versions/capabilities.ts'
 import type { ObservedMember } from './liveness.ts'
 import type { ClusterState } from './state.ts'
 

@@ -5,11 +5,7 @@ import { randomBytes } from 'node:crypto'
 import type { Table } from '../cluster/store/table.ts'
 import { stableHash } from '../lib/hash.ts'
 import { loadSettings } from '../spec/node-file/load-settings.ts'
-import {
-  ADDRESS_CAPABILITY,
-  advertisedCapabilities,
-  SETTINGS_CAPABILITY,
-} from '../spec/service/capabilities.ts'
+import { ADDRESS_CAPABILITY, SETTINGS_CAPABILITY } from '../spec/service/capabilities.ts'
 import { portsOnEveryHost } from '../spec/service/host-ports.ts'
 import { CONSUL_DNS_PORT } from '../spec/settings/api-ports.ts'
 import { isApiToken } from '../spec/settings/api-settings.ts'
@@ -24,6 +20,7 @@ import {
   settingVariable,
   toEnvironment,
 } from '../spec/settings/host-settings.ts'
+import { advertisedCapabilities } from '../spec/versions/capabilities.ts'
 import { ConfigError } from '../spec/yaml/config-error.ts'
 import { SchedulerError } from './desired-state.ts'
 import { isDown } from './liveness.ts'

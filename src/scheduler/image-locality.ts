@@ -1,9 +1,10 @@
 // A replica that has lost its host is down until it starts elsewhere, and the lost host may have been
 // the only source of its image. Any other replica can wait for a fetch, and is spread as usual.
 
-import { advertisedCapabilities, IMAGE_LOCALITY_CAPABILITY } from '../spec/service/capabilities.ts'
+import { IMAGE_LOCALITY_CAPABILITY } from '../spec/service/capabilities.ts'
 import { specImages } from '../spec/service/image-identity.ts'
 import { isFetchOf, specCopies } from '../spec/service/mounted-paths.ts'
+import { advertisedCapabilities } from '../spec/versions/capabilities.ts'
 import { isDegraded } from './health/host-health.ts'
 import { isDown } from './liveness.ts'
 import type { Slot } from './slots.ts'

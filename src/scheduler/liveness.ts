@@ -1,7 +1,7 @@
 // Turns Serf's member statuses into the liveness of hosts. The delays keep a short outage or a
 // restarted node from moving replicas. Except for `unixMs`, times are milliseconds of a monotonic clock.
 
-import { remainingUpgradeMs } from '../spec/service/capabilities.ts'
+import { remainingUpgradeMs } from '../spec/versions/upgrade-grace.ts'
 import { hasDepartures, isLeaveAgreed } from './departed-hosts.ts'
 import type { ClusterState, HostRecord } from './state.ts'
 

@@ -1,8 +1,9 @@
 // The setting `missing_variables`. A starting host cannot know whether it founds a cluster or has yet to
 // find one, so a cluster is judged at its first service. Older hosts pass the record on untouched.
 import type { Table } from '../cluster/store/table.ts'
-import { advertisedCapabilities, VARIABLES_CAPABILITY } from '../spec/service/capabilities.ts'
+import { VARIABLES_CAPABILITY } from '../spec/service/capabilities.ts'
 import { MISSING_VARIABLES } from '../spec/settings/host-settings.ts'
+import { advertisedCapabilities } from '../spec/versions/capabilities.ts'
 import { getRecord } from './records/define-record.ts'
 import { settingCodec } from './records/kinds.ts'
 import type { ClusterState } from './state.ts'

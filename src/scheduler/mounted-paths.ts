@@ -1,9 +1,9 @@
 // What the paths that a service mounts mean for its placement and its version.
 import { isDeepStrictEqual } from 'node:util'
 import { stableHash } from '../lib/hash.ts'
-import { selectsHosts } from '../spec/service/capabilities.ts'
 import { copiesUsedOn } from '../spec/service/mounted-paths.ts'
 import type { ServiceSpec } from '../spec/service/service-spec.ts'
+import { selectsHosts } from '../spec/versions/capabilities.ts'
 import { type ClusterState, hostName } from './state.ts'
 
 /** Why a host would give the service an empty stand-in, worded to follow the host's name. */

@@ -1,8 +1,9 @@
 // `handlers/PROJECT`: the handlers of a project, and which host runs those that want only one.
 
 import type { Table } from '../cluster/store/table.ts'
-import { advertisedCapabilities, HANDLERS_CAPABILITY } from '../spec/service/capabilities.ts'
+import { HANDLERS_CAPABILITY } from '../spec/service/capabilities.ts'
 import type { ProjectHandler } from '../spec/service/project-handlers.ts'
+import { advertisedCapabilities } from '../spec/versions/capabilities.ts'
 import { isDown } from './liveness.ts'
 import { getRecord, updateRecord } from './records/define-record.ts'
 import { handlersCodec } from './records/kinds.ts'

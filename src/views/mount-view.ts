@@ -2,8 +2,8 @@
 import type { InferReadonly } from '../lib/described-schemas.ts'
 import type { Slot } from '../scheduler/slots.ts'
 import type { ServiceRecord } from '../scheduler/state.ts'
-import { selectsHosts } from '../spec/service/capabilities.ts'
 import { listBindMounts, type MountedPath } from '../spec/service/mounted-paths.ts'
+import { selectsHosts } from '../spec/versions/capabilities.ts'
 import type { MountSchema } from './schema/service.ts'
 
 export type MountView = InferReadonly<typeof MountSchema>

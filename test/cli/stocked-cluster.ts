@@ -6,7 +6,7 @@ import type { TestContext } from 'node:test'
 import { createFrameDecoder, encodeFrame, FRAME } from '../../src/connect/bridge/frames.ts'
 import type { ContainerInspect } from '../../src/drivers/docker/container-types.ts'
 import { DockerError } from '../../src/drivers/docker/errors.ts'
-import { advertisedCapabilities, capabilityLabels } from '../../src/spec/service/capabilities.ts'
+import { advertisedCapabilities, capabilityLabels } from '../../src/spec/versions/capabilities.ts'
 import { serveEngine } from '../runtime/served-engine.ts'
 import { createStockedHost, hostView } from './stocked-host.ts'
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { updateHostSpec } from '../../src/scheduler/host-spec.ts'
 import { quorumMargin } from '../../src/scheduler/liveness.ts'
-import { UPGRADE_GRACE_MS, UPGRADE_LABEL } from '../../src/spec/service/capabilities.ts'
+import { UPGRADE_GRACE_MS, UPGRADE_LABEL } from '../../src/spec/versions/upgrade-grace.ts'
 import { placed, spec } from '../runtime/replicas/fixtures.ts'
 import { simulateAlerts } from './simulated-alerts.ts'
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { updateHostSpec } from '../../src/scheduler/host-spec.ts'
-import { capabilityLabels } from '../../src/spec/service/capabilities.ts'
+import { capabilityLabels } from '../../src/spec/versions/capabilities.ts'
 import { toPlacementView } from '../../src/views/placement-view.ts'
 import { placed, spec } from '../runtime/replicas/fixtures.ts'
 import { createSimulation, type Simulation } from './simulation.ts'

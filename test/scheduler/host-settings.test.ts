@@ -6,8 +6,8 @@ import {
   toSettingsStatuses,
   writeHostSettings,
 } from '../../src/scheduler/host-settings.ts'
-import { capabilityLabels } from '../../src/spec/service/capabilities.ts'
 import { listHostPorts, toEnvironment } from '../../src/spec/settings/host-settings.ts'
+import { capabilityLabels } from '../../src/spec/versions/capabilities.ts'
 import { createSimulation } from './simulation.ts'
 
 const { state } = createSimulation(1).host('h1').view!

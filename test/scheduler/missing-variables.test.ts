@@ -7,7 +7,7 @@ import {
   settingsHash,
   writeHostSettings,
 } from '../../src/scheduler/host-settings.ts'
-import { capabilityLabels } from '../../src/spec/service/capabilities.ts'
+import { capabilityLabels } from '../../src/spec/versions/capabilities.ts'
 import { actionsOf, openRoutedHost } from '../operations/up/routes/routed-host.ts'
 import { createSimulation, type Simulation } from './simulation.ts'
 

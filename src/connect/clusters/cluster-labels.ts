@@ -3,7 +3,7 @@
 
 import type { SshAddress } from '../../drivers/docker/endpoint/ssh-args.ts'
 import { CLUSTER_LABEL, LOGIN_LABEL } from '../../spec/compose/cluster-name.ts'
-import { UPGRADE_LABEL } from '../../spec/service/capabilities.ts'
+import { UPGRADE_LABEL } from '../../spec/versions/upgrade-grace.ts'
 import type { HostView } from '../../views/placement-view.ts'
 import { parseLogin } from './ssh-logins.ts'
 

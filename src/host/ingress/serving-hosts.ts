@@ -4,7 +4,7 @@ import type { EventSubject, ServiceEvent } from '../../events/bus/types.ts'
 import { runsProxy } from '../../scheduler/ingress/proxies.ts'
 import { isDown } from '../../scheduler/liveness.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
-import { UPGRADE_LABEL } from '../../spec/service/capabilities.ts'
+import { UPGRADE_LABEL } from '../../spec/versions/upgrade-grace.ts'
 
 /** `addresses` is by member name. Drained hosts count only if there is no other. */
 const listServingHosts = (

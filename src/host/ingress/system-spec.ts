@@ -1,6 +1,6 @@
 import { stableHash } from '../../lib/hash.ts'
-import { withCapabilityConstraints } from '../../spec/service/capabilities.ts'
 import { DEFAULT_PLACEMENT, type ServiceSpec } from '../../spec/service/service-spec.ts'
+import { withCapabilityConstraints } from '../../spec/versions/capabilities.ts'
 
 /**
  * Raise it with any change to the spec of a system service. Hosts of older releases run the new spec

@@ -1,12 +1,10 @@
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { CommandError } from '../../lib/command-error.ts'
-import {
-  describeCapability,
-  NETWORKS_CAPABILITY,
-  requiredCapabilities,
-} from '../../spec/service/capabilities.ts'
+import { NETWORKS_CAPABILITY, requiredCapabilities } from '../../spec/service/capabilities.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
+import { describeCapability } from '../../spec/versions/capabilities.ts'
 import type { HostView, PlacementView } from '../../views/placement-view.ts'
+import { describeUpdates } from './refuse-older-hosts.ts'
 
 type Specs = Readonly<Record<string, ServiceSpec>>
 
@@ -95,14 +93,3 @@ export const requireOwnCapability = async (
 
 export const hasCapability = ({ capabilities = [] }: HostView, capability: string): boolean =>
   capabilities.includes(capability)
-
-/** How to bring these hosts up to date. */
-export const describeUpdates = (hosts: readonly HostView[]): string =>
-  hosts.map(describeUpdate).join('; ')
-
-const describeUpdate = ({ name, state }: HostView): string => {
-  const update = `update ${name} with: serfnode upgrade ${name}`
-  return state === 'gone'
-    ? `${update}; or if it is gone for good, give up its data: serfnode host rm ${name}`
-    : update
-}

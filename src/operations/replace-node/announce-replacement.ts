@@ -2,7 +2,7 @@ import { createHostClient } from '../../connect/api/host-client.ts'
 import { runsServices } from '../../connect/nodes/find-host.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { deadlineSignal } from '../../lib/time.ts'
-import { UPGRADE_GRACE_MS, UPGRADE_LABEL } from '../../spec/service/capabilities.ts'
+import { UPGRADE_GRACE_MS, UPGRADE_LABEL } from '../../spec/versions/upgrade-grace.ts'
 import { hostPath } from '../hosts/follow-moves.ts'
 import type { NodeSession } from './session.ts'
 

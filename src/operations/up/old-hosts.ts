@@ -7,7 +7,7 @@ import { findLegacyObstacles, toLegacySpec } from '../../spec/compose/networks/l
 import { NETWORKS_CAPABILITY } from '../../spec/service/capabilities.ts'
 import { namesCapability } from '../../spec/task/legacy-reasons.ts'
 import type { HostView, PlacementView } from '../../views/placement-view.ts'
-import { describeUpdates } from '../hosts/check-capabilities.ts'
+import { describeUpdates } from '../hosts/refuse-older-hosts.ts'
 import { throwIfAny } from './checks.ts'
 import type { SpecConverter } from './service-specs.ts'
 

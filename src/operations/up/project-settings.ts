@@ -1,26 +1,18 @@
 import { type Screen, warn } from '../../lib/terminal/screen.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import { listEmptyReceivers, toAlertSettings } from '../../spec/compose/policies.ts'
-import type { IngressRequest } from '../../spec/ingress/ingress-request.ts'
 import {
   ALERTS_CAPABILITY,
   HANDLERS_CAPABILITY,
   INGRESS_CAPABILITY,
 } from '../../spec/service/capabilities.ts'
-import { type AlertSettings, hasReceivers } from '../../spec/service/policies.ts'
-import type { ProjectHandler } from '../../spec/service/project-handlers.ts'
+import { hasReceivers } from '../../spec/service/policies.ts'
+import type { ProjectSettings } from '../../spec/service/project-settings.ts'
 import { checkProjectSupport } from '../hosts/check-capabilities.ts'
 import type { ClusterConnection } from '../images/cluster-images.ts'
 import { readHandlers } from './project-code.ts'
 import { withVariableNames } from './variables/missing-variables.ts'
 import { findAlertSources } from './variables/variable-sources.ts'
-
-/** What `up` stores besides the specs of services. */
-export type ProjectSettings = {
-  handlers: readonly ProjectHandler[]
-  alerts: AlertSettings
-  ingress?: IngressRequest
-}
 
 export const readProjectSettings = async (
   project: LoadedProject,

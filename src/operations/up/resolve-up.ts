@@ -7,8 +7,9 @@ import { printable } from '../../lib/terminal/printable.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
-import { withCapabilityConstraints } from '../../spec/service/capabilities.ts'
+import type { ProjectSettings } from '../../spec/service/project-settings.ts'
 import { isJob } from '../../spec/service/service-spec.ts'
+import { withCapabilityConstraints } from '../../spec/versions/capabilities.ts'
 import type { OperationContext } from '../context.ts'
 import { checkCapabilities } from '../hosts/check-capabilities.ts'
 import { type ClusterConnection, mayBeInCluster } from '../images/cluster-images.ts'
@@ -23,11 +24,7 @@ import { checkFlags, checkProject, throwIfAny } from './checks.ts'
 import { checkNetworksWithoutNode, chooseNetworks } from './choose-networks.ts'
 import type { UpOptions } from './options.ts'
 import { checkPorts } from './ports/check-ports.ts'
-import {
-  type ProjectSettings,
-  readProjectSettings,
-  selectSupportedSettings,
-} from './project-settings.ts'
+import { readProjectSettings, selectSupportedSettings } from './project-settings.ts'
 import { readDeclaredRoutes } from './routes/read-routes.ts'
 import { resolveIngress } from './routes/resolve-ingress.ts'
 import { buildServiceSpecs, type SpecConverter } from './service-specs.ts'

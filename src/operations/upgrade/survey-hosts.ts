@@ -7,7 +7,7 @@ import { describeError } from '../../lib/errors.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { deadlineSignal, pollUntil } from '../../lib/time.ts'
-import { remainingUpgradeMs, UPGRADE_GRACE_MS } from '../../spec/service/capabilities.ts'
+import { remainingUpgradeMs, UPGRADE_GRACE_MS } from '../../spec/versions/upgrade-grace.ts'
 import type { OperationContext } from '../context.ts'
 import {
   type AddressedHost,

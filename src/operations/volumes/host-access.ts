@@ -14,7 +14,8 @@ import { CUSTODY_CAPABILITY } from '../../spec/service/capabilities.ts'
 import type { HostView, PlacementView } from '../../views/placement-view.ts'
 import type { OperationContext } from '../context.ts'
 import { awaitCluster } from '../hosts/await-cluster.ts'
-import { describeUpdates, hasCapability } from '../hosts/check-capabilities.ts'
+import { hasCapability } from '../hosts/check-capabilities.ts'
+import { describeUpdates } from '../hosts/refuse-older-hosts.ts'
 
 /** This host's node, and what it saw when the command began. */
 export type VolumeCluster = { local: HostClient; placement: PlacementView }

@@ -1,7 +1,8 @@
 // Confirms drains. A host publishes an id for each of its draining containers. Every host puts the ids
 // of those that it has dropped into its router's configuration, and publishes them once that is applied.
 import type { ContainerEndpoint } from '../../network/topology/topology.ts'
-import { advertisedCapabilities, DRAINS_CAPABILITY } from '../../spec/service/capabilities.ts'
+import { DRAINS_CAPABILITY } from '../../spec/service/capabilities.ts'
+import { advertisedCapabilities } from '../../spec/versions/capabilities.ts'
 import { isRemovedHost } from '../host-removal.ts'
 import { isDown } from '../liveness.ts'
 import type { HostRecord } from '../state.ts'

@@ -1,8 +1,9 @@
 // The services and volumes that can only move together.
 import { projectOfKey } from '../../lib/replica-key.ts'
-import { advertisedCapabilities, CUSTODY_CAPABILITY } from '../../spec/service/capabilities.ts'
+import { CUSTODY_CAPABILITY } from '../../spec/service/capabilities.ts'
 import { isJob, type ServiceSpec } from '../../spec/service/service-spec.ts'
 import type { StandbyPolicy } from '../../spec/service/standby.ts'
+import { advertisedCapabilities } from '../../spec/versions/capabilities.ts'
 import { findGroups } from '../groups/namespace-groups.ts'
 import type { ClusterState } from '../state.ts'
 import { findHolder, findOpenHandover } from './handovers.ts'

@@ -1,5 +1,6 @@
 // What any host concludes from the health in another host's record.
-import { advertisedCapabilities, HEALTH_CAPABILITY } from '../../spec/service/capabilities.ts'
+import { HEALTH_CAPABILITY } from '../../spec/service/capabilities.ts'
+import { advertisedCapabilities } from '../../spec/versions/capabilities.ts'
 import type { ClusterState, HostRecord } from '../state.ts'
 import type { HostHealthFacts } from './records.ts'
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { readHostRoster } from '../../../src/agent/cluster/secret/host-roster.ts'
 import { updateHostSpec } from '../../../src/scheduler/host-spec.ts'
-import { capabilityLabels } from '../../../src/spec/service/capabilities.ts'
+import { capabilityLabels } from '../../../src/spec/versions/capabilities.ts'
 import { spec } from '../../runtime/replicas/fixtures.ts'
 import { createSimulation } from '../../scheduler/simulation.ts'
 

@@ -5,7 +5,7 @@ import {
   advertisedCapabilities,
   capabilityLabels,
   withCapabilityConstraints,
-} from '../../../src/spec/service/capabilities.ts'
+} from '../../../src/spec/versions/capabilities.ts'
 import type { HostView, ReplicaView } from '../../../src/views/placement-view.ts'
 import { spec } from '../../runtime/replicas/fixtures.ts'
 

@@ -11,7 +11,7 @@ import {
   planRemoval,
 } from '../../../src/operations/hosts/lost/plan-removal.ts'
 import { assertDockerState, checkEngine } from '../../../src/operations/hosts/lost/replacement.ts'
-import { UPGRADE_LABEL } from '../../../src/spec/service/capabilities.ts'
+import { UPGRADE_LABEL } from '../../../src/spec/versions/upgrade-grace.ts'
 import { diagnoseCluster } from '../../../src/views/diagnosis/cluster-diagnosis.ts'
 import { createStockedHost } from '../../cli/stocked-host.ts'
 import { findVolume, lose, placementOf } from '../../policies/custody/promoting.ts'

@@ -14,7 +14,8 @@ import {
 } from '../../../src/operations/hosts/lost/describe-removal.ts'
 import { findLostHost } from '../../../src/operations/hosts/lost/find-lost-host.ts'
 import { findWorsening, planRemoval } from '../../../src/operations/hosts/lost/plan-removal.ts'
-import { RECOVERY_CAPABILITY, UPGRADE_LABEL } from '../../../src/spec/service/capabilities.ts'
+import { RECOVERY_CAPABILITY } from '../../../src/spec/service/capabilities.ts'
+import { UPGRADE_LABEL } from '../../../src/spec/versions/upgrade-grace.ts'
 import type { PlacementView } from '../../../src/views/placement-view.ts'
 import { hostWithout } from '../../cli/stocked-cluster.ts'
 import {

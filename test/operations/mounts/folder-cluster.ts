@@ -12,9 +12,12 @@ import { prepareMounts } from '../../../src/operations/mounts/prepare-mounts.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
 import { resolveMounts } from '../../../src/runtime/mounts/resolve-mounts.ts'
 import { toServiceSpec } from '../../../src/spec/compose/service-spec.ts'
-import { advertisedCapabilities, capabilityLabels } from '../../../src/spec/service/capabilities.ts'
 import { withPathsOfHost } from '../../../src/spec/service/mounted-paths.ts'
 import type { ServiceSpec } from '../../../src/spec/service/service-spec.ts'
+import {
+  advertisedCapabilities,
+  capabilityLabels,
+} from '../../../src/spec/versions/capabilities.ts'
 import { toMountViews } from '../../../src/views/mount-view.ts'
 import { IMAGE, loadProject } from '../../spec/compose/load-project.ts'
 import { createFolderHost, type FolderHost, makeFolder, put } from './folder-host.ts'

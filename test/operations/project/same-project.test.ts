@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict'
 import { describe, type TestContext, test } from 'node:test'
-import { advertisedCapabilities, capabilityLabels } from '../../../src/spec/service/capabilities.ts'
+import {
+  advertisedCapabilities,
+  capabilityLabels,
+} from '../../../src/spec/versions/capabilities.ts'
 import { createStockedHost, hostView, serviceView } from '../../cli/stocked-host.ts'
 import { PROJECT_LABEL } from '../../runtime/stocked-engine.ts'
 

@@ -2,7 +2,10 @@
 import assert from 'node:assert/strict'
 import { describe, type TestContext, test } from 'node:test'
 import { previewUp } from '../../../src/host/preview-up.ts'
-import { advertisedCapabilities, capabilityLabels } from '../../../src/spec/service/capabilities.ts'
+import {
+  advertisedCapabilities,
+  capabilityLabels,
+} from '../../../src/spec/versions/capabilities.ts'
 import { serfnode } from '../../cli/harness.ts'
 import { createLaptop, namedHost } from '../../connect/clusters/laptop.ts'
 import { createSimulation } from '../../scheduler/simulation.ts'

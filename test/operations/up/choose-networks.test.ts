@@ -3,7 +3,7 @@ import { describe, test } from 'node:test'
 import type { HostClient } from '../../../src/connect/api/host-client.ts'
 import { checkCapabilities } from '../../../src/operations/hosts/check-capabilities.ts'
 import { chooseNetworks } from '../../../src/operations/up/choose-networks.ts'
-import { withCapabilityConstraints } from '../../../src/spec/service/capabilities.ts'
+import { withCapabilityConstraints } from '../../../src/spec/versions/capabilities.ts'
 import type { HostView, PlacementView, ReplicaView } from '../../../src/views/placement-view.ts'
 import { IMAGE, loadProject } from '../../spec/compose/load-project.ts'
 

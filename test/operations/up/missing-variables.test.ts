@@ -2,11 +2,11 @@ import assert from 'node:assert/strict'
 import { describe, type TestContext, test } from 'node:test'
 import { requireProject } from '../../../src/operations/project/find-project.ts'
 import { upProject } from '../../../src/operations/up/up-project.ts'
+import { VARIABLES_CAPABILITY } from '../../../src/spec/service/capabilities.ts'
 import {
   advertisedCapabilities,
   capabilityLabels,
-  VARIABLES_CAPABILITY,
-} from '../../../src/spec/service/capabilities.ts'
+} from '../../../src/spec/versions/capabilities.ts'
 import { hostView } from '../../cli/stocked-host.ts'
 import { alerts, hook, OTHER, openShop } from './previewed-shop.ts'
 

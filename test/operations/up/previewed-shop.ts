@@ -6,7 +6,10 @@ import type { TestContext } from 'node:test'
 import { previewUp } from '../../../src/host/preview-up.ts'
 import { setAlertSettings } from '../../../src/policies/alerts/alert-settings.ts'
 import { setProjectHandlers } from '../../../src/scheduler/project-handlers.ts'
-import { advertisedCapabilities, capabilityLabels } from '../../../src/spec/service/capabilities.ts'
+import {
+  advertisedCapabilities,
+  capabilityLabels,
+} from '../../../src/spec/versions/capabilities.ts'
 import { toServiceViews } from '../../../src/views/service-view.ts'
 import { createStockedHost, hostView } from '../../cli/stocked-host.ts'
 import { createSimulation } from '../../scheduler/simulation.ts'

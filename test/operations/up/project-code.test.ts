@@ -9,10 +9,8 @@ import {
   readTemplates,
 } from '../../../src/operations/up/project-code.ts'
 import { toServiceSpec } from '../../../src/spec/compose/service-spec.ts'
-import {
-  requiredCapabilities,
-  withCapabilityConstraints,
-} from '../../../src/spec/service/capabilities.ts'
+import { requiredCapabilities } from '../../../src/spec/service/capabilities.ts'
+import { withCapabilityConstraints } from '../../../src/spec/versions/capabilities.ts'
 import { IMAGE, loadProject } from '../../spec/compose/load-project.ts'
 
 const folder = await mkdtemp(join(tmpdir(), 'project-code-'))

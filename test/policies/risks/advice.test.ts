@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { capabilityLabels } from '../../../src/spec/service/capabilities.ts'
+import { capabilityLabels } from '../../../src/spec/versions/capabilities.ts'
 import { IMAGE_WITH_VOLUME } from '../../scheduler/simulated-mounts.ts'
 import {
   app,

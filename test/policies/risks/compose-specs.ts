@@ -9,7 +9,7 @@ import { EMPTY_FOLDER_HASH, type PathScan } from '../../../src/runtime/mounts/pr
 import type { LoadedProject } from '../../../src/spec/compose/load/open-project.ts'
 import { isProjectFile } from '../../../src/spec/compose/project-paths.ts'
 import { toServiceSpec } from '../../../src/spec/compose/service-spec.ts'
-import { withCapabilityConstraints } from '../../../src/spec/service/capabilities.ts'
+import { withCapabilityConstraints } from '../../../src/spec/versions/capabilities.ts'
 import { IMAGE_WITH_VOLUME } from '../../scheduler/simulated-mounts.ts'
 import { IMAGE } from '../../spec/compose/load-project.ts'
 

@@ -1,5 +1,5 @@
-import { capabilityLabels } from '../../../src/spec/service/capabilities.ts'
 import type { ServiceSpec } from '../../../src/spec/service/service-spec.ts'
+import { capabilityLabels } from '../../../src/spec/versions/capabilities.ts'
 import { toPlacementView } from '../../../src/views/placement-view.ts'
 import type { SimulatedHost } from '../simulated-host.ts'
 import { createSimulation, type Simulation } from '../simulation.ts'

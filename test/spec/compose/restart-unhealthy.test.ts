@@ -2,11 +2,9 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { ComposeProject } from '../../../src/spec/compose/model.ts'
 import { withUnhealthyRestarts } from '../../../src/spec/compose/restart-policy.ts'
-import {
-  requiredCapabilities,
-  withCapabilityConstraints,
-} from '../../../src/spec/service/capabilities.ts'
+import { requiredCapabilities } from '../../../src/spec/service/capabilities.ts'
 import type { ServiceSpec } from '../../../src/spec/service/service-spec.ts'
+import { withCapabilityConstraints } from '../../../src/spec/versions/capabilities.ts'
 import { spec } from '../../runtime/replicas/fixtures.ts'
 
 const NO = { restart: { policy: 'no' } } as const

@@ -3,7 +3,8 @@ import type { TableEntry } from '../../../cluster/store/entry.ts'
 import { hasAnnouncedLeave } from '../../../scheduler/departed-hosts.ts'
 import { hostCodec, hostSpecCodec } from '../../../scheduler/records/kinds.ts'
 import { createStateDecoder } from '../../../scheduler/records/state-reader.ts'
-import { advertisedCapabilities, REMOVAL_CAPABILITY } from '../../../spec/service/capabilities.ts'
+import { REMOVAL_CAPABILITY } from '../../../spec/service/capabilities.ts'
+import { advertisedCapabilities } from '../../../spec/versions/capabilities.ts'
 
 /** Reads the scheduler's table instead of its view, which may not show a removal yet. */
 export const readHostRoster = (entries: readonly TableEntry[]): HostRoster => {

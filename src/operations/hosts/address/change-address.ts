@@ -14,7 +14,8 @@ import { describeHostNetwork } from '../../../network/advertise/host-address/hel
 import { ADDRESS_CAPABILITY, INGRESS_CAPABILITY } from '../../../spec/service/capabilities.ts'
 import type { OperationContext } from '../../context.ts'
 import { GOSSIP_PORT } from '../../run-node/gossip-port.ts'
-import { describeUpdates, hasCapability } from '../check-capabilities.ts'
+import { hasCapability } from '../check-capabilities.ts'
+import { describeUpdates } from '../refuse-older-hosts.ts'
 import { awaitAddress, findSerfIp, saveAddressChoice } from './apply-address.ts'
 import { type AddressCandidate, toCandidate, toChoice, toTrialChoice } from './candidates.ts'
 import {

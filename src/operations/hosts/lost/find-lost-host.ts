@@ -1,5 +1,5 @@
 import { CommandError } from '../../../lib/command-error.ts'
-import { remainingUpgradeMs } from '../../../spec/service/capabilities.ts'
+import { remainingUpgradeMs } from '../../../spec/versions/upgrade-grace.ts'
 import { listCopies } from '../../../views/diagnosis/copy-notes.ts'
 import { isHostReporting } from '../../../views/diagnosis/replica-diagnosis.ts'
 import type { HostView, PlacementView } from '../../../views/placement-view.ts'

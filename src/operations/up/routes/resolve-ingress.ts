@@ -14,11 +14,8 @@ import { INGRESS_PROJECT } from '../../../spec/ingress/system-project.ts'
 import { INGRESS_CAPABILITY, RESOLVERS_CAPABILITY } from '../../../spec/service/capabilities.ts'
 import { PENDING_PORT } from '../../../views/route-settings.ts'
 import { PENDING_IMAGE_ID } from '../../dry-run/image-recorder.ts'
-import {
-  checkProjectSupport,
-  describeUpdates,
-  findHostsWithout,
-} from '../../hosts/check-capabilities.ts'
+import { checkProjectSupport, findHostsWithout } from '../../hosts/check-capabilities.ts'
+import { describeUpdates } from '../../hosts/refuse-older-hosts.ts'
 import type { ClusterConnection } from '../../images/cluster-images.ts'
 import type { Specs } from '../adjust-specs.ts'
 import { throwIfAny } from '../checks.ts'

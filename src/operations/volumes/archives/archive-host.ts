@@ -5,7 +5,8 @@ import { removeWithHelpers } from '../../../runtime/volumes/copies/copy-volumes.
 import { RECOVERY_CAPABILITY } from '../../../spec/service/capabilities.ts'
 import { toTransferId } from '../../../spec/service/volume-copies.ts'
 import type { VolumeSets } from '../../../spec/service/volume-sets.ts'
-import { describeUpdates, hasCapability } from '../../hosts/check-capabilities.ts'
+import { hasCapability } from '../../hosts/check-capabilities.ts'
+import { describeUpdates } from '../../hosts/refuse-older-hosts.ts'
 import {
   findHostView,
   type HostAccess,

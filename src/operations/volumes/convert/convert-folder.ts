@@ -9,7 +9,8 @@ import {
   isSameFolder,
 } from '../../../spec/service/folder-conversion.ts'
 import type { StreamingContext } from '../../context.ts'
-import { describeUpdates, hasCapability } from '../../hosts/check-capabilities.ts'
+import { hasCapability } from '../../hosts/check-capabilities.ts'
+import { describeUpdates } from '../../hosts/refuse-older-hosts.ts'
 import { type ProjectOptions, requireProject } from '../../project/find-project.ts'
 import type { Consent } from '../../streams/confirm.ts'
 import { newTransferId } from '../archives/archive-host.ts'

@@ -7,7 +7,6 @@ import type { DataVolume } from '../../../scheduler/custody/records.ts'
 import { locateVolume } from '../../../scheduler/data-locality.ts'
 import { type ClusterState, hostName, volumeKey } from '../../../scheduler/state.ts'
 import type { ClusterView } from '../../../scheduler/view.ts'
-import { constraintCapability } from '../../../spec/service/capabilities.ts'
 import { listBinds } from '../../../spec/service/folder-conversion.ts'
 import {
   hostBoundResources,
@@ -15,6 +14,7 @@ import {
   type ServiceSpec,
 } from '../../../spec/service/service-spec.ts'
 import type { Omission, VolumeSet, VolumeSets } from '../../../spec/service/volume-sets.ts'
+import { constraintCapability } from '../../../spec/versions/capabilities.ts'
 
 type OwnedData = DataVolume & { service: string }
 

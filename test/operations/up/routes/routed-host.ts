@@ -14,7 +14,7 @@ import { routeUrl } from '../../../../src/spec/ingress/routes.ts'
 import {
   advertisedCapabilities,
   capabilityLabels,
-} from '../../../../src/spec/service/capabilities.ts'
+} from '../../../../src/spec/versions/capabilities.ts'
 import { toServiceViews } from '../../../../src/views/service-view.ts'
 import { createStockedHost, hostView } from '../../../cli/stocked-host.ts'
 import { fakeBridge } from '../../../connect/fake-bridge.ts'

@@ -1,0 +1,29 @@
+import { CommandError } from '../../lib/command-error.ts'
+import { isOlderThan } from '../../spec/versions/is-older-than.ts'
+import type { KeyVersion } from '../../spec/versions/versioned-keys.ts'
+import type { HostView } from '../../views/placement-view.ts'
+
+/** Throws CommandError `conflict` if one of the hosts is older than `since`, the version that has `feature`. */
+export const refuseOlderHosts = (
+  hosts: readonly HostView[],
+  since: KeyVersion,
+  feature: string,
+): void => {
+  const older = hosts.filter((host) => isOlderThan(host, since))
+  if (older.length === 0) return
+  const names = older.map(({ name }) => name).join(', ')
+  throw new CommandError('conflict', `the Serfnode on ${names} is too old for ${feature}`, {
+    hint: describeUpdates(older),
+  })
+}
+
+/** How to bring these hosts up to date. */
+export const describeUpdates = (hosts: readonly HostView[]): string =>
+  hosts.map(describeUpdate).join('; ')
+
+const describeUpdate = ({ name, state }: HostView): string => {
+  const update = `update ${name} with: serfnode upgrade ${name}`
+  return state === 'gone'
+    ? `${update}; or if it is gone for good, give up its data: serfnode host rm ${name}`
+    : update
+}

@@ -1,0 +1,53 @@
+// A host advertises each capability as an engine label, and a spec stores each one that it needs as a
+// placement constraint on that label. Every version evaluates constraints, so an old host that
+// joins later stays away.
+import type { PlacementConstraint, ServiceSpec } from '../service/service-spec.ts'
+import { RELEASED_CAPABILITIES } from './legacy/released-capabilities.ts'
+import { listVersionedKeys, VERSIONED_KEYS } from './versioned-keys.ts'
+
+/** The engine label in a host's record with its version of Serfnode. */
+export const VERSION_LABEL = 'io.serfnode.version'
+
+const LABEL_PREFIX = 'io.serfnode.capability.'
+const CONSTRAINT_PREFIX = `engine.labels.${LABEL_PREFIX}`
+
+export const capabilityLabel = (name: string): string => `${LABEL_PREFIX}${name}`
+
+/** The engine labels by which a host of this version advertises its capabilities. */
+export const capabilityLabels = (): Record<string, string> =>
+  Object.fromEntries(
+    [...Object.keys(VERSIONED_KEYS), ...Object.values(RELEASED_CAPABILITIES).flat()].map((name) => [
+      capabilityLabel(name),
+      'true',
+    ]),
+  )
+
+export const advertisedCapabilities = (engineLabels: Readonly<Record<string, string>>): string[] =>
+  Object.keys(engineLabels).flatMap((label) => stripPrefix(label, LABEL_PREFIX) ?? [])
+
+/** Adds a constraint for each capability that the spec needs. */
+export const withCapabilityConstraints = (spec: ServiceSpec): ServiceSpec => {
+  const needed = listVersionedKeys()
+    .filter(([, { inService }]) => inService?.(spec))
+    .map(([name]) => ({ key: `${CONSTRAINT_PREFIX}${name}`, is: true, value: 'true' }))
+  const constraints = [...spec.placement.constraints, ...needed]
+  return { ...spec, placement: { ...spec.placement, constraints } }
+}
+
+/** Undefined for a constraint that the user wrote. */
+export const constraintCapability = ({ key }: PlacementConstraint): string | undefined =>
+  stripPrefix(key, CONSTRAINT_PREFIX)
+
+/** The Compose file says on which hosts the service runs. */
+export const selectsHosts = ({ placement }: ServiceSpec): boolean =>
+  placement.is_global ||
+  placement.constraints.some(
+    (constraint) => !constraintCapability(constraint) && /labels|hostname|id$/.test(constraint.key),
+  )
+
+/** The name itself for a capability of a newer version. */
+export const describeCapability = (name: string): string =>
+  listVersionedKeys().find(([capability]) => capability === name)?.[1].key ?? name
+
+const stripPrefix = (text: string, prefix: string): string | undefined =>
+  text.startsWith(prefix) ? text.slice(prefix.length) : undefined
