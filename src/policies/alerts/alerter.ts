@@ -9,7 +9,7 @@ import { type AlertReceiver, listReceivers } from '../../spec/service/alert-rece
 import { ALERTS_CAPABILITY } from '../../spec/service/capabilities.ts'
 import { remainingUpgradeMs } from '../../spec/versions/upgrade-grace.ts'
 import type { ClusterProblem } from '../../views/diagnosis/problem.ts'
-import { rankHosts } from '../rank-hosts.ts'
+import { rankHosts } from '../rank-acting-hosts.ts'
 import {
   type AlertRecord,
   readAlertRecords,

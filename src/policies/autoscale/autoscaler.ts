@@ -12,7 +12,7 @@ import { hostName, type ServiceEdit, type ServiceRecord } from '../../scheduler/
 import type { ClusterView } from '../../scheduler/view.ts'
 import { AUTOSCALE_CAPABILITY } from '../../spec/service/capabilities.ts'
 import type { Autoscale } from '../../spec/service/policies.ts'
-import { rankHosts } from '../rank-hosts.ts'
+import { rankHosts } from '../rank-acting-hosts.ts'
 import { addSample, type LoadSample, planScaling } from './plan-scaling.ts'
 import { findHold, isImpaired, sumLoads } from './replica-load.ts'
 

@@ -15,7 +15,7 @@ import { getRecord, updateRecord } from '../../scheduler/records/define-record.t
 import { acmeAccountCodec, certificateCodec } from '../../scheduler/records/kinds.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import { INGRESS_CAPABILITY } from '../../spec/service/capabilities.ts'
-import { rankHosts } from '../rank-hosts.ts'
+import { rankHosts } from '../rank-acting-hosts.ts'
 import { HOUR_MS } from './limits.ts'
 import { listManagedNames, type ManagedName } from './managed-names.ts'
 import {

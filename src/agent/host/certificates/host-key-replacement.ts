@@ -12,7 +12,7 @@ import {
   createKeyReplacer,
 } from '../../../policies/key-replacement/key-replacer.ts'
 import { planKeyReplacement } from '../../../policies/key-replacement/plan-key-replacement.ts'
-import { rankHosts } from '../../../policies/rank-hosts.ts'
+import { rankHosts } from '../../../policies/rank-acting-hosts.ts'
 import { CLUSTER_RECORD } from '../../../scheduler/ingress/certificate-records.ts'
 import { listProxies } from '../../../scheduler/ingress/proxies.ts'
 import { readRoutes, readStoredRoutes } from '../../../scheduler/ingress/routes.ts'
