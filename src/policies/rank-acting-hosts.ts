@@ -1,15 +1,15 @@
 import type { ClusterView } from '../scheduler/view.ts'
-import { advertisedCapabilities } from '../spec/versions/capabilities.ts'
+import { knowsPolicy, type Policy } from './legacy/known-policies.ts'
 
 /** The ids of the hosts that can act for a policy, in an order on which all hosts agree. */
-export const rankHosts = ({ state, liveness }: ClusterView, capability: string): string[] =>
+export const rankActingHosts = ({ state, liveness }: ClusterView, policy: Policy): string[] =>
   [...state.hosts]
     .filter(
-      ([id, { isSyncing, engineFault, engineLabels }]) =>
+      ([id, host]) =>
         liveness.get(id) === 'up' &&
         // A degraded host tells its peers that it is syncing, but its agent works.
-        (!isSyncing || engineFault !== undefined) &&
-        advertisedCapabilities(engineLabels).includes(capability),
+        (!host.isSyncing || host.engineFault !== undefined) &&
+        knowsPolicy(host, policy),
     )
     .map(([id]) => id)
     .sort()

@@ -6,10 +6,9 @@ import { hostName } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import { INGRESS_PROJECT } from '../../spec/ingress/system-project.ts'
 import { type AlertReceiver, listReceivers } from '../../spec/service/alert-receivers.ts'
-import { ALERTS_CAPABILITY } from '../../spec/service/capabilities.ts'
 import { remainingUpgradeMs } from '../../spec/versions/upgrade-grace.ts'
 import type { ClusterProblem } from '../../views/diagnosis/problem.ts'
-import { rankHosts } from '../rank-acting-hosts.ts'
+import { rankActingHosts } from '../rank-acting-hosts.ts'
 import {
   type AlertRecord,
   readAlertRecords,
@@ -43,7 +42,7 @@ export const createAlerter = (table: Table) => {
   return (view: ClusterView, diagnose: () => readonly ClusterProblem[], now: number) => {
     const receivers = listReceivers(readAlertSettings(table, view.state))
     const problems = receivers.some(({ format }) => format !== 'heartbeat') ? diagnose() : []
-    const rank = rankHosts(view, ALERTS_CAPABILITY).indexOf(view.self)
+    const rank = rankActingHosts(view, 'alerts').indexOf(view.self)
     const deliveries: AlertDelivery[] = []
 
     const deliver = (state: ReceiverState, { finish, ...delivery }: AlertDelivery): void => {

@@ -10,9 +10,8 @@ import { autoscaleCodec, serviceCodec } from '../../scheduler/records/kinds.ts'
 import { isUpToDate, type Slot } from '../../scheduler/slots.ts'
 import { hostName, type ServiceEdit, type ServiceRecord } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
-import { AUTOSCALE_CAPABILITY } from '../../spec/service/capabilities.ts'
 import type { Autoscale } from '../../spec/service/policies.ts'
-import { rankHosts } from '../rank-acting-hosts.ts'
+import { rankActingHosts } from '../rank-acting-hosts.ts'
 import { addSample, type LoadSample, planScaling } from './plan-scaling.ts'
 import { findHold, isImpaired, sumLoads } from './replica-load.ts'
 
@@ -35,7 +34,7 @@ type ClusterReadings = ReadonlyMap<string, LoadReadings>
 const MAX_STEPS = 10
 
 export const isAutoscaleDecider = (view: ClusterView): boolean =>
-  rankHosts(view, AUTOSCALE_CAPABILITY)[0] === view.self &&
+  rankActingHosts(view, 'autoscale')[0] === view.self &&
   [...view.state.services.values()].some(({ spec }) => spec.autoscale)
 
 export const listMeasuredHosts = ({ slots }: ClusterView): string[] => [

@@ -14,8 +14,7 @@ import { isChangingAccountKey } from '../../scheduler/ingress/retired-keys.ts'
 import { getRecord, updateRecord } from '../../scheduler/records/define-record.ts'
 import { acmeAccountCodec, certificateCodec } from '../../scheduler/records/kinds.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
-import { INGRESS_CAPABILITY } from '../../spec/service/capabilities.ts'
-import { rankHosts } from '../rank-acting-hosts.ts'
+import { rankActingHosts } from '../rank-acting-hosts.ts'
 import { HOUR_MS } from './limits.ts'
 import { listManagedNames, type ManagedName } from './managed-names.ts'
 import {
@@ -58,7 +57,7 @@ export const createCertifier = (table: Table, self: string, secret: () => Secret
   }
 
   return (view: ClusterView, proxies: readonly ProxyStatus[], now: number) => {
-    const hosts = rankHosts(view, INGRESS_CAPABILITY)
+    const hosts = rankActingHosts(view, 'certificates')
     const rank = hosts.indexOf(self)
     const orders: CertificateOrder[] = []
     if (rank < 0) return { orders, query: undefined, waitMs: HOUR_MS }

@@ -17,10 +17,9 @@ import type { Slot } from '../../scheduler/slots.ts'
 import { hostName } from '../../scheduler/state.ts'
 import { isServiceTombstone } from '../../scheduler/stored-records.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
-import { SCHEDULES_CAPABILITY } from '../../spec/service/capabilities.ts'
 import { formatSchedule, type Schedule } from '../../spec/service/policies.ts'
 import { isSuspended, needsQuorum, type ServiceSpec } from '../../spec/service/service-spec.ts'
-import { rankHosts } from '../rank-acting-hosts.ts'
+import { rankActingHosts } from '../rank-acting-hosts.ts'
 import { planSchedule, type RunPlacement, VOTE_GRACE_MS } from './plan-schedule.ts'
 import { awaitsOutput } from './run-endings.ts'
 import { voteOnRun } from './votes.ts'
@@ -101,7 +100,7 @@ const findWriter = (
   view: ClusterView,
 ): string | undefined => {
   const { host } = slot?.run && isInProgress(slot.run.state) ? slot.run : placeRun(serviceKey, view)
-  return host ?? rankHosts(view, SCHEDULES_CAPABILITY)[0]
+  return host ?? rankActingHosts(view, 'schedules')[0]
 }
 
 /** Undefined if this release or its time zone database does not understand the schedule. */

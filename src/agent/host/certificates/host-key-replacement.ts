@@ -12,14 +12,13 @@ import {
   createKeyReplacer,
 } from '../../../policies/key-replacement/key-replacer.ts'
 import { planKeyReplacement } from '../../../policies/key-replacement/plan-key-replacement.ts'
-import { rankHosts } from '../../../policies/rank-acting-hosts.ts'
+import { rankActingHosts } from '../../../policies/rank-acting-hosts.ts'
 import { CLUSTER_RECORD } from '../../../scheduler/ingress/certificate-records.ts'
 import { listProxies } from '../../../scheduler/ingress/proxies.ts'
 import { readRoutes, readStoredRoutes } from '../../../scheduler/ingress/routes.ts'
 import { getRecord } from '../../../scheduler/records/define-record.ts'
 import { acmeAccountCodec } from '../../../scheduler/records/kinds.ts'
 import type { ClusterView } from '../../../scheduler/view.ts'
-import { INGRESS_CAPABILITY } from '../../../spec/service/capabilities.ts'
 import { toConnection } from './acme-issuer.ts'
 
 /** RFC 5280, 5.3.1. */
@@ -61,7 +60,7 @@ export const createHostKeyReplacement = (
 
   return {
     update: (view: ClusterView): number => {
-      const rank = rankHosts(view, INGRESS_CAPABILITY).indexOf(self)
+      const rank = rankActingHosts(view, 'certificates').indexOf(self)
       const { requests, waitMs } = advance(toInput(view), rank, now())
       if (isBusy || requests.length === 0) return waitMs
       isBusy = true
