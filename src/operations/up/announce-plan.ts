@@ -3,11 +3,11 @@ import { printable } from '../../lib/terminal/printable.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import type { ServiceDeps } from '../down/remove-services.ts'
-import { listPlanNotes, summarizePlan } from '../dry-run/describe-plan.ts'
-import { readPlan } from '../dry-run/read-plan.ts'
 import { keepsReleases } from '../releases/read-releases.ts'
+import type { ResolvedUp } from './observe/observe-up.ts'
 import type { UpOptions } from './options.ts'
-import type { ResolvedUp } from './resolve-up.ts'
+import { listPlanNotes, summarizePlan } from './plan/describe-plan.ts'
+import { readPlan } from './plan/list-changes.ts'
 
 /** Prints what `up` will change, and returns the project's services. Undefined if there is no plan. */
 export const announcePlan = async (

@@ -13,7 +13,7 @@ import { followProjectLogs } from '../logs/follow-project.ts'
 import type { LogSink } from '../logs/read-logs.ts'
 import { interceptSignals } from '../streams/intercept-signals.ts'
 import { type AttachOptions, selectAttached, withoutDefaultRestarts } from './attached-services.ts'
-import { confirmUrls, printUrls } from './confirm-urls.ts'
+import { confirmUrls, printUrls } from './execute/confirm-urls.ts'
 import {
   type ContainerExit,
   chooseExitCode,

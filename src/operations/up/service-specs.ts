@@ -12,7 +12,7 @@ import {
 } from '../images/project-images.ts'
 import { withPaths, withSources } from '../mounts/apply-plans.ts'
 import type { ChangeRules, MountChanges } from '../mounts/check-changes.ts'
-import { warnOfLinks } from '../project/outside-links.ts'
+import { warnOfLinks } from '../mounts/outside-links.ts'
 import { checkTotalFileSize, readServiceFiles } from '../project/service-files.ts'
 import { checkImageMounts, withLocalResources } from './local-resources.ts'
 import { checkExtensions, readTemplates } from './project-code.ts'

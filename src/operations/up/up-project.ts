@@ -38,15 +38,15 @@ import { type DeploySource, describeDeploySource } from '../releases/read-releas
 import { adviseAfterRollback, adviseOfWaiting, summarizeUp } from '../releases/up-summary.ts'
 import type { Specs } from './adjust-specs.ts'
 import { announcePlan } from './announce-plan.ts'
-import { type ApplyOptions, applySpecs, describeUnfinishedUp } from './apply-specs.ts'
-import { confirmUrls, printUrls } from './confirm-urls.ts'
+import { type ApplyOptions, applySpecs, describeUnfinishedUp } from './execute/apply-specs.ts'
+import { confirmUrls, printUrls } from './execute/confirm-urls.ts'
+import { describeProtectionChanges } from './execute/protection-changes.ts'
+import { disownAnonymousVolumes } from './guards/renew-volumes.ts'
+import { listStandbyWarnings } from './guards/standby-warnings.ts'
+import { resolveUp } from './observe/observe-up.ts'
 import type { UpOptions } from './options.ts'
 import { createOrphanRemover, findOrphans } from './orphans.ts'
-import { describeProtectionChanges } from './protection-changes.ts'
-import { disownAnonymousVolumes } from './renew-volumes.ts'
-import { resolveUp } from './resolve-up.ts'
 import type { SpecConverter } from './service-specs.ts'
-import { listStandbyWarnings } from './standby-warnings.ts'
 
 export type PreparedUp = {
   project: LoadedProject

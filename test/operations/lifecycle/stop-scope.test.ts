@@ -8,8 +8,8 @@ import {
   selectComposeTargets,
   selectNamedTargets,
 } from '../../../src/operations/lifecycle/select-targets.ts'
+import { disownAnonymousVolumes } from '../../../src/operations/up/guards/renew-volumes.ts'
 import { createOrphanRemover } from '../../../src/operations/up/orphans.ts'
-import { disownAnonymousVolumes } from '../../../src/operations/up/renew-volumes.ts'
 import { serviceView } from '../../cli/stocked-host.ts'
 import { spec } from '../../runtime/replicas/fixtures.ts'
 import { SHOP_CONTAINERS, stockShops } from '../shop-and-shop2.ts'

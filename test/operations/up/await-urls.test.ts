@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { createScreen } from '../../../src/lib/terminal/screen.ts'
-import { awaitUrls, URL_LIMITS } from '../../../src/operations/up/await-urls.ts'
+import { awaitUrls, URL_LIMITS } from '../../../src/operations/up/execute/await-urls.ts'
 import type { CertificateView, IngressView } from '../../../src/views/ingress-view.ts'
 import { PLACEMENT } from '../../views/diagnosis/placement-fixture.ts'
 import { FAILURE, ingressView, UNISSUED, urlView } from '../../views/ingress-fixture.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { listStandbyWarnings } from '../../../src/operations/up/standby-warnings.ts'
+import { listStandbyWarnings } from '../../../src/operations/up/guards/standby-warnings.ts'
 
 const failover = { after: 300_000, max_loss: 300_000 }
 const warn = (standby: object, ...names: string[]) =>

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { toLegacySpec } from '../../../src/spec/compose/networks/legacy-spec.ts'
 import { toServiceSpec } from '../../../src/spec/compose/service-spec.ts'
+import { toLegacySpec } from '../../../src/spec/legacy/shared-network-spec.ts'
 import { requiredCapabilities } from '../../../src/spec/service/capabilities.ts'
 import type { ServiceSpec } from '../../../src/spec/service/service-spec.ts'
 import { withCapabilityConstraints } from '../../../src/spec/versions/capabilities.ts'

@@ -1,6 +1,6 @@
 import { type DownFlags, downProject } from '../../../operations/down/down-project.ts'
 import { toDownTarget } from '../../../operations/down/down-target.ts'
-import { planDown } from '../../../operations/dry-run/plan-down.ts'
+import { planDown } from '../../../operations/down/plan-down.ts'
 import { resolveProject } from '../../../operations/project/find-project.ts'
 import { withOrphanSetting } from '../../../operations/up/orphans.ts'
 import { argument } from '../../command.ts'

@@ -1,20 +1,20 @@
-import type { HostClient } from '../../connect/api/host-client.ts'
+import type { HostClient } from '../../../connect/api/host-client.ts'
 import {
   connectOtherEngines,
   describeUnreachable,
   isHostReachable,
-} from '../../connect/engine/host-engines.ts'
-import { CommandError } from '../../lib/command-error.ts'
-import { parseReplicaId } from '../../lib/replica-key.ts'
-import { isAnonymousVolume, LABEL } from '../../runtime/labels.ts'
-import { findLeftoverVolumes } from '../../runtime/volumes/leftover-volumes.ts'
-import { SHARED_DIR } from '../../runtime/volumes/owned-volumes.ts'
-import { removeVolumeIfFree } from '../../runtime/volumes/remove-volume.ts'
-import { hostBoundResources } from '../../spec/service/service-spec.ts'
-import type { PlacementView } from '../../views/placement-view.ts'
-import { type RemovalDeps, removeServices } from '../down/remove-services.ts'
-import { forgetVolumes } from '../volumes/forget-volumes.ts'
-import type { Specs } from './adjust-specs.ts'
+} from '../../../connect/engine/host-engines.ts'
+import { CommandError } from '../../../lib/command-error.ts'
+import { parseReplicaId } from '../../../lib/replica-key.ts'
+import { isAnonymousVolume, LABEL } from '../../../runtime/labels.ts'
+import { findLeftoverVolumes } from '../../../runtime/volumes/leftover-volumes.ts'
+import { SHARED_DIR } from '../../../runtime/volumes/owned-volumes.ts'
+import { removeVolumeIfFree } from '../../../runtime/volumes/remove-volume.ts'
+import { hostBoundResources } from '../../../spec/service/service-spec.ts'
+import type { PlacementView } from '../../../views/placement-view.ts'
+import { type RemovalDeps, removeServices } from '../../down/remove-services.ts'
+import { forgetVolumes } from '../../volumes/forget-volumes.ts'
+import type { Specs } from '../adjust-specs.ts'
 
 /**
  * Makes the next containers of these services start with empty anonymous volumes. A service that

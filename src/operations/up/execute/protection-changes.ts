@@ -1,7 +1,7 @@
 // What `up` says when it has changed the protection of volumes. Pure.
 
-import type { ProtectionView } from '../../views/custody-view.ts'
-import { describeProtection } from '../../views/text/setting-texts.ts'
+import type { ProtectionView } from '../../../views/custody-view.ts'
+import { describeProtection } from '../../../views/text/setting-texts.ts'
 
 export const describeProtectionChanges = (
   volumes: readonly string[],

@@ -2,12 +2,12 @@
 // The node marks the replicas as due, which outlasts this command. Comparing the project before and
 // after also covers an older node, and a replica that has started during the update.
 
-import { isJob } from '../../spec/service/service-spec.ts'
-import type { ServiceView } from '../../views/service-view.ts'
-import type { ServiceDeps } from '../down/remove-services.ts'
-import { assertNoProblems, openReplicaControl } from '../lifecycle/replica-control.ts'
-import { restartReplicas } from '../lifecycle/restart-replicas.ts'
-import type { Specs } from './adjust-specs.ts'
+import { isJob } from '../../../spec/service/service-spec.ts'
+import type { ServiceView } from '../../../views/service-view.ts'
+import type { ServiceDeps } from '../../down/remove-services.ts'
+import { assertNoProblems, openReplicaControl } from '../../lifecycle/replica-control.ts'
+import { restartReplicas } from '../../lifecycle/restart-replicas.ts'
+import type { Specs } from '../adjust-specs.ts'
 
 type ProjectChange = { before: readonly ServiceView[]; after: readonly ServiceView[] }
 

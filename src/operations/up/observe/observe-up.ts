@@ -1,39 +1,39 @@
 // The part of `up` that a dry run shares: all checks, and the specs that the cluster is to store.
 
 import { randomUUID } from 'node:crypto'
-import type { HostClient } from '../../connect/api/host-client.ts'
-import type { ContainerSummary, Docker } from '../../drivers/docker/client.ts'
-import { printable } from '../../lib/terminal/printable.ts'
-import type { Progress } from '../../lib/terminal/progress.ts'
-import { warn } from '../../lib/terminal/screen.ts'
-import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
-import type { ProjectSettings } from '../../spec/service/project-settings.ts'
-import { isJob } from '../../spec/service/service-spec.ts'
-import { withCapabilityConstraints } from '../../spec/versions/capabilities.ts'
-import type { OperationContext } from '../context.ts'
-import { checkCapabilities } from '../hosts/check-capabilities.ts'
-import { type ClusterConnection, mayBeInCluster } from '../images/cluster-images.ts'
-import type { ImageSupplier } from '../images/project-images.ts'
-import { decideTakeOver } from '../take-over/decide-take-over.ts'
-import { checkOtherHosts } from '../take-over/other-hosts.ts'
-import { adjustSpec, isForced, type Specs, withoutIdleDependencies } from './adjust-specs.ts'
-import { warnOfChangedVolumes } from './changed-volumes.ts'
-import { findSelectionConflicts, narrowProject } from './check-selection.ts'
-import { checkDuplicateVolumes, checkExternalVolumes } from './check-volumes.ts'
-import { checkFlags, checkProject, throwIfAny } from './checks.ts'
-import { checkNetworksWithoutNode, chooseNetworks } from './choose-networks.ts'
-import type { UpOptions } from './options.ts'
-import { checkPorts } from './ports/check-ports.ts'
-import { readProjectSettings, selectSupportedSettings } from './project-settings.ts'
-import { readDeclaredRoutes } from './routes/read-routes.ts'
-import { resolveIngress } from './routes/resolve-ingress.ts'
-import { buildServiceSpecs, type SpecConverter } from './service-specs.ts'
+import type { HostClient } from '../../../connect/api/host-client.ts'
+import type { ContainerSummary, Docker } from '../../../drivers/docker/client.ts'
+import { printable } from '../../../lib/terminal/printable.ts'
+import type { Progress } from '../../../lib/terminal/progress.ts'
+import { warn } from '../../../lib/terminal/screen.ts'
+import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
+import type { ProjectSettings } from '../../../spec/service/project-settings.ts'
+import { isJob } from '../../../spec/service/service-spec.ts'
+import { withCapabilityConstraints } from '../../../spec/versions/capabilities.ts'
+import type { OperationContext } from '../../context.ts'
+import { checkCapabilities } from '../../hosts/check-capabilities.ts'
+import { type ClusterConnection, mayBeInCluster } from '../../images/cluster-images.ts'
+import type { ImageSupplier } from '../../images/project-images.ts'
+import { decideTakeOver } from '../../take-over/decide-take-over.ts'
+import { checkOtherHosts } from '../../take-over/other-hosts.ts'
+import { adjustSpec, isForced, type Specs, withoutIdleDependencies } from '../adjust-specs.ts'
+import { checkFlags, checkProject, throwIfAny } from '../checks.ts'
+import { warnOfChangedVolumes } from '../guards/changed-volumes.ts'
+import { findSelectionConflicts, narrowProject } from '../guards/check-selection.ts'
+import { checkDuplicateVolumes, checkExternalVolumes } from '../guards/check-volumes.ts'
+import { checkNetworksWithoutNode, chooseNetworks } from '../guards/choose-networks.ts'
+import type { UpOptions } from '../options.ts'
+import { checkPorts } from '../ports/check-ports.ts'
+import { readProjectSettings, selectSupportedSettings } from '../project-settings.ts'
+import { readDeclaredRoutes } from '../routes/read-routes.ts'
+import { resolveIngress } from '../routes/resolve-ingress.ts'
+import { buildServiceSpecs, type SpecConverter } from '../service-specs.ts'
 import {
   confirmMissingVariables,
   readMissingVariables,
   withVariableNames,
-} from './variables/missing-variables.ts'
-import { findServiceSources, type MissingVariable } from './variables/variable-sources.ts'
+} from '../variables/missing-variables.ts'
+import { findServiceSources, type MissingVariable } from '../variables/variable-sources.ts'
 
 /** `resolveUp` changes nothing except through these. */
 type UpMeans = {
@@ -124,7 +124,7 @@ export const resolveUp = async (
   throwIfAny(project, findSelectionConflicts(project, narrowed, cluster.replicas))
   checkCapabilities(cluster, project.name, specs)
   if (cluster.custody?.conversions?.length) {
-    const { assertNoStaleVolumes } = await import('../volumes/convert/stale-volumes.ts')
+    const { assertNoStaleVolumes } = await import('../../volumes/convert/stale-volumes.ts')
     await assertNoStaleVolumes({ local: host, placement: cluster }, Object.values(specs))
   }
   const { ingress, ...routing } = await resolveIngress(

@@ -1,7 +1,7 @@
 // The plan of `up --dry-run` as progress events. Pure.
 
-import type { ResourceAction, ResourceChange } from '../../lib/terminal/resource-change.ts'
-import type { UpPlan } from './read-plan.ts'
+import type { ResourceAction, ResourceChange } from '../../../lib/terminal/resource-change.ts'
+import type { UpPlan } from './list-changes.ts'
 import type { ServicePlan } from './service-plans.ts'
 
 /** It names services, since the plan does not tell which of their containers are affected. */

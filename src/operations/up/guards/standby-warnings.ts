@@ -1,5 +1,5 @@
 // What a file asks of standby copies that this cluster cannot give. Hosts may be added later, so `up` goes on.
-import type { StandbyPolicy } from '../../spec/service/standby.ts'
+import type { StandbyPolicy } from '../../../spec/service/standby.ts'
 
 const MIN_FAILOVER_HOSTS = 3
 

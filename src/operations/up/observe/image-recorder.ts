@@ -1,9 +1,14 @@
 // Takes the place of pulling and building in a dry run, so that the code of the real `up` decides.
-import type { Docker, ImageInspect } from '../../drivers/docker/client.ts'
-import { matchesPlatform, parsePlatform } from '../../drivers/docker/platform.ts'
-import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
-import type { ImageSupplier } from '../images/project-images.ts'
-import { findBuilders, imageName, orderBuilds, servicePlatform } from '../images/service-images.ts'
+import type { Docker, ImageInspect } from '../../../drivers/docker/client.ts'
+import { matchesPlatform, parsePlatform } from '../../../drivers/docker/platform.ts'
+import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
+import type { ImageSupplier } from '../../images/project-images.ts'
+import {
+  findBuilders,
+  imageName,
+  orderBuilds,
+  servicePlatform,
+} from '../../images/service-images.ts'
 
 export type ImageStep = {
   image: string

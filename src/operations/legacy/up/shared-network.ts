@@ -1,15 +1,15 @@
 // What `up` does while a host of the cluster has only the legacy network. Loaded only then.
 
-import type { HostClient } from '../../connect/api/host-client.ts'
-import { CommandError } from '../../lib/command-error.ts'
-import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
-import { findLegacyObstacles, toLegacySpec } from '../../spec/compose/networks/legacy-spec.ts'
-import { NETWORKS_CAPABILITY } from '../../spec/service/capabilities.ts'
-import { namesCapability } from '../../spec/task/legacy-reasons.ts'
-import type { HostView, PlacementView } from '../../views/placement-view.ts'
-import { describeUpdates } from '../hosts/refuse-older-hosts.ts'
-import { throwIfAny } from './checks.ts'
-import type { SpecConverter } from './service-specs.ts'
+import type { HostClient } from '../../../connect/api/host-client.ts'
+import { CommandError } from '../../../lib/command-error.ts'
+import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
+import { findLegacyObstacles, toLegacySpec } from '../../../spec/legacy/shared-network-spec.ts'
+import { NETWORKS_CAPABILITY } from '../../../spec/service/capabilities.ts'
+import { namesCapability } from '../../../spec/task/legacy-reasons.ts'
+import type { HostView, PlacementView } from '../../../views/placement-view.ts'
+import { describeUpdates } from '../../hosts/refuse-older-hosts.ts'
+import { throwIfAny } from '../../up/checks.ts'
+import type { SpecConverter } from '../../up/service-specs.ts'
 
 const LEGACY_LIMITS =
   "services are not isolated from each other or from other projects, internal networks reach out, subnets and fixed addresses are ignored, and programs do not see their clients' addresses"

@@ -1,30 +1,30 @@
 // Decides from the state of the cluster and of this engine how a project's services are connected.
 
-import type { HostClient } from '../../connect/api/host-client.ts'
-import { findHostNode } from '../../connect/nodes/find-host.ts'
-import type { DockerNetwork } from '../../drivers/docker/api/networks.ts'
-import type { Docker } from '../../drivers/docker/client.ts'
-import { LABEL } from '../../runtime/labels.ts'
-import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
-import type { ComposeProject } from '../../spec/compose/model.ts'
+import type { HostClient } from '../../../connect/api/host-client.ts'
+import { findHostNode } from '../../../connect/nodes/find-host.ts'
+import type { DockerNetwork } from '../../../drivers/docker/api/networks.ts'
+import type { Docker } from '../../../drivers/docker/client.ts'
+import { LABEL } from '../../../runtime/labels.ts'
+import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
+import type { ComposeProject } from '../../../spec/compose/model.ts'
 import {
   findNetworkWarnings,
   findScopeProblems,
-} from '../../spec/compose/networks/check-networks.ts'
+} from '../../../spec/compose/networks/check-networks.ts'
 import type {
   ExistingNetwork,
   ExistingNetworks,
-} from '../../spec/compose/networks/network-definition.ts'
-import { locateFinding } from '../../spec/compose/parse/context.ts'
-import { toServiceSpec } from '../../spec/compose/service-spec.ts'
-import { NETWORKS_CAPABILITY } from '../../spec/service/capabilities.ts'
-import { HOST_BINDING_OPTION } from '../../spec/service/host-ports.ts'
-import { formatProblem } from '../../spec/yaml/config-error.ts'
-import type { PlacementView } from '../../views/placement-view.ts'
-import { findHostsWithout } from '../hosts/check-capabilities.ts'
-import { isComposeContainer } from '../take-over/compose-containers.ts'
-import { assertExternalsExist, throwIfAny } from './checks.ts'
-import type { SpecConverter } from './service-specs.ts'
+} from '../../../spec/compose/networks/network-definition.ts'
+import { locateFinding } from '../../../spec/compose/parse/context.ts'
+import { toServiceSpec } from '../../../spec/compose/service-spec.ts'
+import { NETWORKS_CAPABILITY } from '../../../spec/service/capabilities.ts'
+import { HOST_BINDING_OPTION } from '../../../spec/service/host-ports.ts'
+import { formatProblem } from '../../../spec/yaml/config-error.ts'
+import type { PlacementView } from '../../../views/placement-view.ts'
+import { findHostsWithout } from '../../hosts/check-capabilities.ts'
+import { isComposeContainer } from '../../take-over/compose-containers.ts'
+import { assertExternalsExist, throwIfAny } from '../checks.ts'
+import type { SpecConverter } from '../service-specs.ts'
 
 export type NetworkChoice = { convert: SpecConverter; warnings: readonly string[] }
 
@@ -48,7 +48,7 @@ export const chooseNetworks = async (
   const local = await readLocalNetworks(host.docker, project)
   const warnings: string[] = []
   if (oldHosts.length > 0) {
-    const { chooseForOldHosts } = await import('./old-hosts.ts')
+    const { chooseForOldHosts } = await import('../../legacy/up/shared-network.ts')
     const { convert, warning } = await chooseForOldHosts(project, oldHosts, cluster, host)
     warnings.push(warning)
     if (convert) {

@@ -1,10 +1,10 @@
 // Adds to the node's preview of each service what `up` itself does around storing it. Pure.
-import type { ServicePreview } from '../../scheduler/releases/preview.ts'
-import { namespaceOwners } from '../../spec/service/namespaces.ts'
-import { isJob, runsAtUp, type ServiceSpec } from '../../spec/service/service-spec.ts'
-import type { ServiceView } from '../../views/service-view.ts'
-import { needsResume } from '../lifecycle/resume-replicas.ts'
-import type { Specs } from '../up/adjust-specs.ts'
+import type { ServicePreview } from '../../../scheduler/releases/preview.ts'
+import { namespaceOwners } from '../../../spec/service/namespaces.ts'
+import { isJob, runsAtUp, type ServiceSpec } from '../../../spec/service/service-spec.ts'
+import type { ServiceView } from '../../../views/service-view.ts'
+import { needsResume } from '../../lifecycle/resume-replicas.ts'
+import type { Specs } from '../adjust-specs.ts'
 
 export type ServicePlan = ServicePreview & {
   /** A build or pull may change an image of it, and so update it. */

@@ -11,12 +11,12 @@ import { CommandError } from '../../lib/command-error.ts'
 import type { ResourceChange } from '../../lib/terminal/resource-change.ts'
 import { listProjectContainers } from '../containers/project-containers.ts'
 import type { OperationContext } from '../context.ts'
-import { assertDeletable } from '../down/absent-hosts.ts'
-import { type DownFlags, type DownTarget, listDoomedOneOffs } from '../down/down-project.ts'
-import { listClusterNetworks } from '../down/project-networks.ts'
-import { selectImages } from '../down/remove-images.ts'
 import { assertSameProject } from '../project/same-project.ts'
 import { selectVolumes, withRecordedVolumes } from '../volumes/project-volumes.ts'
+import { assertDeletable } from './absent-hosts.ts'
+import { type DownFlags, type DownTarget, listDoomedOneOffs } from './down-project.ts'
+import { listClusterNetworks } from './project-networks.ts'
+import { selectImages } from './remove-images.ts'
 
 export const planDown = async (
   target: DownTarget,

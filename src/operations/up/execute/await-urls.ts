@@ -1,19 +1,24 @@
 // The last step of `up`: a URL counts only once the proxies have confirmed it.
-import type { HostClient } from '../../connect/api/host-client.ts'
-import { CommandError } from '../../lib/command-error.ts'
-import { printable } from '../../lib/terminal/printable.ts'
-import { createProgress } from '../../lib/terminal/progress.ts'
-import { warn } from '../../lib/terminal/screen.ts'
-import { pause } from '../../lib/time.ts'
-import { INGRESS_PROJECT } from '../../spec/ingress/system-project.ts'
-import type { CertificateView, IngressView, ProxyView, UrlView } from '../../views/ingress-view.ts'
-import { formatList, formatUtc } from '../../views/text/format.ts'
+import type { HostClient } from '../../../connect/api/host-client.ts'
+import { CommandError } from '../../../lib/command-error.ts'
+import { printable } from '../../../lib/terminal/printable.ts'
+import { createProgress } from '../../../lib/terminal/progress.ts'
+import { warn } from '../../../lib/terminal/screen.ts'
+import { pause } from '../../../lib/time.ts'
+import { INGRESS_PROJECT } from '../../../spec/ingress/system-project.ts'
+import type {
+  CertificateView,
+  IngressView,
+  ProxyView,
+  UrlView,
+} from '../../../views/ingress-view.ts'
+import { formatList, formatUtc } from '../../../views/text/format.ts'
 import {
   describeOrderFailure,
   describeProxy,
   formatCertificate,
-} from '../../views/text/url-texts.ts'
-import type { OperationContext } from '../context.ts'
+} from '../../../views/text/url-texts.ts'
+import type { OperationContext } from '../../context.ts'
 
 export const URL_LIMITS = {
   proxiesMs: 120_000,

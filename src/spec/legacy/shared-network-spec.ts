@@ -1,12 +1,13 @@
 // Builds specs for the legacy network, which a cluster uses for as long as one of its hosts has no
 // Compose networks. Their versions must stay what earlier releases computed.
-import { sharedService } from '../../keys/key.ts'
-import { SERVICE_NAME_PATTERN, type ServiceSpec } from '../../service/service-spec.ts'
-import { assembleSpec, findAliases, type ServiceInputs } from '../assemble-spec.ts'
-import type { ComposeProject, ComposeService } from '../model.ts'
-import type { Finding } from '../parse/context.ts'
-import { replicaCount } from '../placement.ts'
-import { toServicePort } from './ports.ts'
+
+import { assembleSpec, findAliases, type ServiceInputs } from '../compose/assemble-spec.ts'
+import type { ComposeProject, ComposeService } from '../compose/model.ts'
+import { toServicePort } from '../compose/networks/ports.ts'
+import type { Finding } from '../compose/parse/context.ts'
+import { replicaCount } from '../compose/placement.ts'
+import { sharedService } from '../keys/key.ts'
+import { SERVICE_NAME_PATTERN, type ServiceSpec } from '../service/service-spec.ts'
 
 export const toLegacySpec = (
   project: ComposeProject,

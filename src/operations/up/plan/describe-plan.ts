@@ -1,6 +1,6 @@
 // The plan of an `up` in words. Pure.
 
-import type { UpPlan } from './read-plan.ts'
+import type { UpPlan } from './list-changes.ts'
 import type { ServicePlan } from './service-plans.ts'
 import type { SettingChange } from './setting-changes.ts'
 

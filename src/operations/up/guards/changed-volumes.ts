@@ -1,9 +1,9 @@
 // The engine mounts a volume that exists as it is, whatever driver, options and labels the file has now.
 import { isDeepStrictEqual } from 'node:util'
-import type { DockerVolume } from '../../drivers/docker/api/volumes.ts'
-import type { Docker } from '../../drivers/docker/client.ts'
-import { type Screen, warn } from '../../lib/terminal/screen.ts'
-import type { ComposeProject } from '../../spec/compose/model.ts'
+import type { DockerVolume } from '../../../drivers/docker/api/volumes.ts'
+import type { Docker } from '../../../drivers/docker/client.ts'
+import { type Screen, warn } from '../../../lib/terminal/screen.ts'
+import type { ComposeProject } from '../../../spec/compose/model.ts'
 
 type ExistingVolume = Pick<DockerVolume, 'Name' | 'Driver' | 'Options'> &
   Partial<Pick<DockerVolume, 'Labels'>>

@@ -1,14 +1,14 @@
 // The checks of volumes that exist before `up`. The host that takes the command may not be the one that has them.
 
-import { describeLogin, requireCluster } from '../../connect/clusters/cluster-store.ts'
-import type { Docker } from '../../drivers/docker/client.ts'
-import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
-import type { ComposeProject } from '../../spec/compose/model.ts'
-import { findIf } from '../../spec/compose/parse/context.ts'
-import type { OperationContext } from '../context.ts'
-import type { ClusterConnection } from '../images/cluster-images.ts'
-import { keepsReleases } from '../releases/read-releases.ts'
-import { assertExternalsExist, throwIfAny } from './checks.ts'
+import { describeLogin, requireCluster } from '../../../connect/clusters/cluster-store.ts'
+import type { Docker } from '../../../drivers/docker/client.ts'
+import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
+import type { ComposeProject } from '../../../spec/compose/model.ts'
+import { findIf } from '../../../spec/compose/parse/context.ts'
+import type { OperationContext } from '../../context.ts'
+import type { ClusterConnection } from '../../images/cluster-images.ts'
+import { keepsReleases } from '../../releases/read-releases.ts'
+import { assertExternalsExist, throwIfAny } from '../checks.ts'
 
 /** The engine would create an empty volume in the place of a missing one. Without `connection`, it is all there is. */
 export const checkExternalVolumes = async (

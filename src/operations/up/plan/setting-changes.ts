@@ -1,6 +1,6 @@
 // Compares the alerts, handlers, schedules, autoscaling and protection before and after an `up`. Pure.
 
-import type { SettingView } from '../../views/setting-view.ts'
+import type { SettingView } from '../../../views/setting-view.ts'
 
 export type SettingChange = Pick<SettingView, 'kind' | 'name'> & {
   /** `replace`: a receiver gets another URL in the same domain. */

@@ -1,11 +1,11 @@
 // A command that starts only some services checks only those, and how they fit with what is deployed.
 
-import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
-import type { ComposeService } from '../../spec/compose/model.ts'
-import { type Finding, findIf, under } from '../../spec/compose/parse/context.ts'
-import { usedResources } from '../../spec/compose/parse-project.ts'
-import { sharedService } from '../../spec/keys/key.ts'
-import type { ReplicaView } from '../../views/placement-view.ts'
+import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
+import type { ComposeService } from '../../../spec/compose/model.ts'
+import { type Finding, findIf, under } from '../../../spec/compose/parse/context.ts'
+import { usedResources } from '../../../spec/compose/parse-project.ts'
+import { sharedService } from '../../../spec/keys/key.ts'
+import type { ReplicaView } from '../../../views/placement-view.ts'
 
 type DeployedReplica = Pick<ReplicaView, 'project' | 'service' | 'status'>
 

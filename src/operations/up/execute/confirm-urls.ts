@@ -1,10 +1,10 @@
-import { printable } from '../../lib/terminal/printable.ts'
-import type { ComposeProject } from '../../spec/compose/model.ts'
-import type { UrlView } from '../../views/ingress-view.ts'
-import { formatUrlLine } from '../../views/text/url-texts.ts'
-import type { OperationContext } from '../context.ts'
-import type { UpOptions } from './options.ts'
-import { checkListening, type RoutedUp } from './routes/check-listening.ts'
+import { printable } from '../../../lib/terminal/printable.ts'
+import type { ComposeProject } from '../../../spec/compose/model.ts'
+import type { UrlView } from '../../../views/ingress-view.ts'
+import { formatUrlLine } from '../../../views/text/url-texts.ts'
+import type { OperationContext } from '../../context.ts'
+import type { UpOptions } from '../options.ts'
+import { checkListening, type RoutedUp } from '../routes/check-listening.ts'
 
 /** `cluster` is from before the `up`. Makes no request for a project that neither has nor had a route. */
 export const confirmUrls = async (
