@@ -12,12 +12,11 @@ const MATCHING = new RegExp(
 
 /** By path or its start: whose messages are read there. */
 const READERS = {
-  'drivers/': 'Docker, Serf and ssh',
-  'spec/task/legacy-reasons.ts': 'older releases',
+  'drivers/': 'Docker, Serf, ssh, lego and certificate authorities',
+  'spec/legacy/': 'older versions',
   'spec/yaml/syntax-errors.ts': 'the YAML parser',
   'cluster/rpc/errors.ts': 'OpenSSL',
   'runtime/volumes/copies/workspace.ts': 'rsync',
-  'runtime/ingress/lego-failure.ts': 'lego',
   'dashboard/model/hosts.ts': 'none: it only leaves out a text that is shown twice',
 }
 

@@ -1,7 +1,7 @@
 import type { InferReadonly } from '../lib/described-schemas.ts'
 import { splitServiceKey } from '../lib/replica-key.ts'
+import type { ProjectPorts } from '../runtime/legacy/network/port-publisher.ts'
 import type { ServicePorts } from '../runtime/ports/port-status.ts'
-import type { ProjectPorts } from '../runtime/replicas/legacy/port-publisher.ts'
 import type { DependencyChecker } from '../scheduler/dependencies.ts'
 import { describeObstacle } from '../scheduler/dependency-obstacles.ts'
 import { checkConstraints, isDrained } from '../scheduler/filters.ts'

@@ -3,8 +3,8 @@
 
 import type { InferReadonly } from '../lib/described-schemas.ts'
 import { splitServiceKey } from '../lib/replica-key.ts'
+import type { ProjectPorts } from '../runtime/legacy/network/port-publisher.ts'
 import type { ServicePorts } from '../runtime/ports/port-status.ts'
-import type { ProjectPorts } from '../runtime/replicas/legacy/port-publisher.ts'
 import { listSlowDrains } from '../scheduler/addresses/drains.ts'
 import { createDependencyChecker, formatDependency } from '../scheduler/dependencies.ts'
 import { describeObstacle } from '../scheduler/dependency-obstacles.ts'

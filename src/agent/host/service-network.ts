@@ -84,7 +84,7 @@ export const createServiceNetwork = (options: ServiceNetworkOptions) => {
   const prepareNetwork = async (): Promise<HostSubnet> => {
     const net = await ensureHostNetwork(engine.docker, { readSaved: readSavedHost })
     if (net.subnet !== OUTDATED_SUBNET) return net
-    const { migrateHostNetwork } = await import('../../runtime/host-network/migrate.ts')
+    const { migrateHostNetwork } = await import('../../runtime/legacy/subnet/migrate.ts')
     const [hasJoined, saved] = [existsSync(NODE_ADDRESS_FILE), await readSavedHost()]
     return migrateHostNetwork(engine.docker, net, { node, hasJoined, saved })
   }

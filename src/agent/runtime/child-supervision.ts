@@ -13,8 +13,8 @@ import type { Settings } from '../../spec/types.ts'
 import type { ChildDependencies } from '../catalog/child-dependencies.ts'
 import type { NodeTemplates } from '../events/templates.ts'
 import type { BootRecord } from '../node/boot.ts'
-import { createLegacyFiles } from '../node/legacy-files.ts'
 import { type LocalEngine, NO_SOCKET } from '../node/local-node.ts'
+import { createLegacyFiles } from '../node/me-files.ts'
 import { CHILD_EXITS_FILE, CHILD_RESTARTS_FILE, SWARM_TASK_FILE } from '../node/paths.ts'
 
 /** Docker's default time between SIGTERM and SIGKILL. */

@@ -2,6 +2,7 @@ import type { ApiBody } from '../../api/schema/components.ts'
 import type { ContainerCreate } from '../../drivers/docker/container-types.ts'
 import { toServiceKey } from '../../lib/replica-key.ts'
 import { LABEL } from '../../runtime/labels.ts'
+import { legacyAliases } from '../../runtime/legacy/network/legacy-container.ts'
 import {
   type ContainerNetworks,
   commonOptions,
@@ -10,7 +11,6 @@ import {
 import { toPortBindings } from '../../runtime/ports/port-bindings.ts'
 import type { NetworkConnection } from '../../runtime/reconciler/task.ts'
 import { withNamespaces } from '../../runtime/replicas/join-namespaces.ts'
-import { legacyAliases } from '../../runtime/replicas/legacy/legacy-container.ts'
 import {
   type ReplicaEnvironment,
   serviceContainerBody,

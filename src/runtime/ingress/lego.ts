@@ -4,11 +4,11 @@ import { text } from 'node:stream/consumers'
 import { AcmeError, readRateLimit } from '../../drivers/acme/errors.ts'
 import { type Docker, isDockerError } from '../../drivers/docker/client.ts'
 import { removeHelper } from '../../drivers/docker/helpers/lifecycle.ts'
+import { adviseOnResolvers, describeLegoFailure } from '../../drivers/lego/lego-failure.ts'
 import { describeError, SerfnodeError } from '../../lib/errors.ts'
 import { deadlineSignal } from '../../lib/time.ts'
 import { startAttachedHelper } from '../attached-helper.ts'
 import { LABEL } from '../labels.ts'
-import { adviseOnResolvers, describeLegoFailure } from './lego-failure.ts'
 import { LEGO_COMMAND, type LegoOrder, toLegoInput } from './lego-script.ts'
 
 /** Its message has no credentials. */

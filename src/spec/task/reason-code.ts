@@ -1,6 +1,7 @@
 // A reason is a sentence for people. Decisions read the code beside it.
+
+import { parseLegacyReason } from '../legacy/reason-sentences.ts'
 import { HOST_FAULTS } from './host-fault.ts'
-import { parseLegacyReason } from './legacy-reasons.ts'
 
 /**
  * The names are stored and sent to other nodes.

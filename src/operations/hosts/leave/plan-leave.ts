@@ -1,5 +1,5 @@
 // What `leave` does to the services of a host, and whether the cluster may forget that host. Pure.
-import { isHeldByData } from '../../../spec/task/legacy-reasons.ts'
+import { isHeldByData } from '../../../spec/legacy/reason-sentences.ts'
 import { listCopies } from '../../../views/diagnosis/copy-notes.ts'
 import { listVolumes, shortVolumeName } from '../../../views/diagnosis/custody-notes.ts'
 import { isHostReporting } from '../../../views/diagnosis/replica-diagnosis.ts'

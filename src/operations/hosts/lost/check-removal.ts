@@ -3,7 +3,7 @@
 import type { HostClient } from '../../../connect/api/host-client.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { pollUntil } from '../../../lib/time.ts'
-import { parseMissingQuorum } from '../../../spec/task/legacy-reasons.ts'
+import { parseMissingQuorum } from '../../../spec/legacy/reason-sentences.ts'
 import { isHostReporting } from '../../../views/diagnosis/replica-diagnosis.ts'
 import type { HostView, PlacementView } from '../../../views/placement-view.ts'
 import { type CheckedPromotion, checkPromotion } from '../../volumes/promote-copy.ts'

@@ -17,10 +17,10 @@ import { startAttachedHelper } from '../../../../src/runtime/attached-helper.ts'
 import { startAutoRemoveHelper } from '../../../../src/runtime/children/auto-remove.ts'
 import { writeFileVolume } from '../../../../src/runtime/files/file-volume.ts'
 import { LABEL } from '../../../../src/runtime/labels.ts'
+import { withPortPublishers } from '../../../../src/runtime/legacy/network/port-publisher.ts'
 import { FORWARDER_REVISION } from '../../../../src/runtime/ports/forwarder-container.ts'
 import { openForwarder } from '../../../../src/runtime/ports/open-forwarder.ts'
 import { createTableHelper } from '../../../../src/runtime/ports/table-helper.ts'
-import { withPortPublishers } from '../../../../src/runtime/replicas/legacy/port-publisher.ts'
 import { anchorVolume } from '../../../../src/runtime/volumes/anchors/anchor-container.ts'
 
 const PINNED = JSON.parse(readFileSync(new URL('helper-bodies.json', import.meta.url), 'utf8'))

@@ -1,10 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { readRateLimit } from '../../../src/drivers/acme/errors.ts'
-import {
-  adviseOnResolvers,
-  describeLegoFailure,
-} from '../../../src/runtime/ingress/lego-failure.ts'
+import { adviseOnResolvers, describeLegoFailure } from '../../../src/drivers/lego/lego-failure.ts'
 
 const ENVIRONMENT = { TOKEN: 'a"b c/d', TOKENS: 'a.org:first-token,b.org:second-token', TTL: '40' }
 

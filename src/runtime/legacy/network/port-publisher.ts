@@ -3,10 +3,10 @@ import { forwardingHelperConfig } from '../../../drivers/docker/helpers/helper-c
 import { stableHash } from '../../../lib/hash.ts'
 import { DEFAULT_PLACEMENT, type ServiceSpec } from '../../../spec/service/service-spec.ts'
 import { LABEL } from '../../labels.ts'
-import type { HostAssignments } from '../assignments.ts'
-import type { ObservedReplicas } from '../observed-replicas.ts'
-import { REPLICA_NETWORK } from '../replica-network.ts'
-import { PORT_PUBLISHER } from '../rollout.ts'
+import type { HostAssignments } from '../../replicas/assignments.ts'
+import type { ObservedReplicas } from '../../replicas/observed-replicas.ts'
+import { REPLICA_NETWORK } from '../../replicas/replica-network.ts'
+import { PORT_PUBLISHER } from '../../replicas/rollout.ts'
 
 type ProjectServices = HostAssignments[string]['services']
 type PublisherContext = { image: string; addressOf(project: string, service: string): string }

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import type { ContainerSummary } from '../../../src/drivers/docker/client.ts'
-import { migrateHostNetwork } from '../../../src/runtime/host-network/migrate.ts'
-import { LABEL } from '../../../src/runtime/labels.ts'
+import type { ContainerSummary } from '../../../../src/drivers/docker/client.ts'
+import { LABEL } from '../../../../src/runtime/labels.ts'
+import { migrateHostNetwork } from '../../../../src/runtime/legacy/subnet/migrate.ts'
 import {
   ensureHostNetwork,
   OUTDATED_SUBNET,
   readEngineHostId,
-} from '../../../src/runtime/replicas/host-network.ts'
-import { container, createFakeEngine, ELSEWHERE, NODE } from './fake-engine.ts'
+} from '../../../../src/runtime/replicas/host-network.ts'
+import { container, createFakeEngine, ELSEWHERE, NODE } from '../../host-network/fake-engine.ts'
 
 type Options = Partial<Parameters<typeof migrateHostNetwork>[2]>
 

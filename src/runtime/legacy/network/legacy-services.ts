@@ -1,8 +1,8 @@
 import { toServiceKey } from '../../../lib/replica-key.ts'
 import type { BackendCandidate, LegacyService } from '../../../network/topology/proxy-routes.ts'
-import type { HostAssignments } from '../assignments.ts'
-import type { ObservedReplicas } from '../observed-replicas.ts'
-import { REPLICA_NETWORK } from '../replica-network.ts'
+import type { HostAssignments } from '../../replicas/assignments.ts'
+import type { ObservedReplicas } from '../../replicas/observed-replicas.ts'
+import { REPLICA_NETWORK } from '../../replicas/replica-network.ts'
 import type { RemoteReplicas } from './remote-backends.ts'
 
 type LegacyReplicas = {

@@ -1,17 +1,17 @@
 // Replaces a network `serfnode` that has the subnet of version 1.1.0. Each step follows from what the
 // engine has, so the next agent continues the work of one that was killed.
 
-import type { ContainerSummary, Docker } from '../../drivers/docker/client.ts'
-import { isDockerError } from '../../drivers/docker/errors.ts'
-import { inspectIfExists } from '../../drivers/docker/inspect.ts'
-import { describeError, SerfnodeError } from '../../lib/errors.ts'
-import { isNodeContainer, LABEL } from '../labels.ts'
-import { removePortTable } from '../ports/remove-ports.ts'
-import { ignoreNotFound } from '../remove-container.ts'
-import { ensureHostNetwork, OUTDATED_SUBNET, type SavedHost } from '../replicas/host-network.ts'
-import { REPLICA_NETWORK } from '../replicas/replica-network.ts'
-import type { HostSubnet } from '../replicas/service-addresses.ts'
-import { findHostSubnet } from './choose-subnet.ts'
+import type { ContainerSummary, Docker } from '../../../drivers/docker/client.ts'
+import { isDockerError } from '../../../drivers/docker/errors.ts'
+import { inspectIfExists } from '../../../drivers/docker/inspect.ts'
+import { describeError, SerfnodeError } from '../../../lib/errors.ts'
+import { findHostSubnet } from '../../host-network/choose-subnet.ts'
+import { isNodeContainer, LABEL } from '../../labels.ts'
+import { removePortTable } from '../../ports/remove-ports.ts'
+import { ignoreNotFound } from '../../remove-container.ts'
+import { ensureHostNetwork, OUTDATED_SUBNET, type SavedHost } from '../../replicas/host-network.ts'
+import { REPLICA_NETWORK } from '../../replicas/replica-network.ts'
+import type { HostSubnet } from '../../replicas/service-addresses.ts'
 import { planMigration } from './plan-migration.ts'
 
 class MigrationError extends SerfnodeError<'busy'> {}

@@ -1,7 +1,7 @@
 import { replicaService } from '../../../lib/replica-key.ts'
 import type { ContainerEndpoint } from '../../../network/topology/topology.ts'
 import { hasLegacyVersion, type ServiceVersions } from '../../../spec/service/service-spec.ts'
-import type { ReplicaReport } from '../replica-report.ts'
+import type { ReplicaReport } from '../../replicas/replica-report.ts'
 
 /**
  * The proxy of another host that runs legacy replicas of a service, and how many of them are ready.

@@ -1,8 +1,8 @@
 // Connects the legacy path to the scheduler. Until a service needs it, it is not loaded and does nothing.
 import type { LegacyService } from '../../network/topology/proxy-routes.ts'
+import { type LegacyPath, loadLegacyPath } from '../../runtime/legacy/network/load.ts'
+import type { ProjectPorts } from '../../runtime/legacy/network/port-publisher.ts'
 import type { HostAssignments } from '../../runtime/replicas/assignments.ts'
-import { type LegacyPath, loadLegacyPath } from '../../runtime/replicas/legacy/load.ts'
-import type { ProjectPorts } from '../../runtime/replicas/legacy/port-publisher.ts'
 import type { ObservedReplicas } from '../../runtime/replicas/observed-replicas.ts'
 import type { ClusterState } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'

@@ -1,9 +1,9 @@
 // Decides whether the network `serfnode` can be replaced now, and what becomes of its containers. Pure.
 
-import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
-import { LABEL } from '../labels.ts'
-import { isAttached } from '../networks/plan-networks.ts'
-import { REPLICA_NETWORK } from '../replicas/replica-network.ts'
+import type { ContainerSummary } from '../../../drivers/docker/container-types.ts'
+import { LABEL } from '../../labels.ts'
+import { isAttached } from '../../networks/plan-networks.ts'
+import { REPLICA_NETWORK } from '../../replicas/replica-network.ts'
 
 export type MigrationFacts = {
   /** All containers of the engine. */
