@@ -31,7 +31,7 @@ import {
   explainRanking,
   type HostLoads,
   type HostScore,
-  rankHosts,
+  rankHostsForSlot,
 } from './scoring.ts'
 import { buildSlots, type Slot } from './slots.ts'
 import { type ClusterState, hostName } from './state.ts'
@@ -129,7 +129,7 @@ const chooseHost = (unit: PlacementUnit, context: PlacementContext): HostChoice 
       ? [preferred]
       : preferOrigins(members, eligible, state)
   const available = finalists.filter((hostId) => acceptsReplicas(hostId, context))
-  const [best, runnerUp] = rankHosts(available, slot, loads, (id) => ({
+  const [best, runnerUp] = rankHostsForSlot(available, slot, loads, (id) => ({
     isLowOnDisk: isLowOnDisk(state, id),
     lacksImage: delaysFailover(members, id, context),
   }))

@@ -57,7 +57,7 @@ export const bySpread = (a: HostScore, b: HostScore): number =>
   a.serviceReplicas - b.serviceReplicas || a.totalReplicas - b.totalReplicas
 
 /** Best host first. */
-export const rankHosts = (
+export const rankHostsForSlot = (
   hostIds: readonly string[],
   slot: Slot,
   loads: HostLoads,

@@ -5,7 +5,11 @@ import { writeAtomic } from '../../lib/files.ts'
 import { contains, isAddress } from '../../lib/ip.ts'
 import { canConnectTcp, joinHostPort } from '../../lib/net.ts'
 import { backoffMs, pause, pollUntil } from '../../lib/time.ts'
-import { claimServiceSubnet, type Route, routeServiceSubnet } from '../../network/proxy/redirect.ts'
+import {
+  claimServiceSubnet,
+  routeServiceSubnet,
+  type SubnetRoute,
+} from '../../network/proxy/redirect.ts'
 import { LINK_RANGE } from '../../network/router/router-config.ts'
 import { pendingRoutes } from '../../network/topology/proxy-routes.ts'
 import {
@@ -59,7 +63,7 @@ export const createServiceNetwork = (options: ServiceNetworkOptions) => {
 
   const claimSubnet = async (
     { upper, node: address }: HostSubnet,
-    route?: Route,
+    route?: SubnetRoute,
   ): Promise<void> => {
     await claimServiceSubnet(helper, { net: upper, address, port: settings.names_port }, route)
     await writeFile(SUBNET_CLAIMED_FILE, '')

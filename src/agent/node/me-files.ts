@@ -12,8 +12,8 @@ export const writeMe = async ({ serf_ip, serf_port }: BootRecord): Promise<void>
 
 export const writeAgentUp = async (): Promise<void> => writeAtomic('/agent_up', 'serf up\n')
 
-/** Maintains the JSON files that the 2015 version provided about a node and its children. */
-export const createLegacyFiles = (log: Logger) => {
+/** Maintains the JSON files about a node and its children. */
+export const createMeFiles = (log: Logger) => {
   const written = new Map<string, string>()
   let queue: Promise<void> = Promise.resolve()
 

@@ -14,7 +14,7 @@ import type { ChildDependencies } from '../catalog/child-dependencies.ts'
 import type { NodeTemplates } from '../events/templates.ts'
 import type { BootRecord } from '../node/boot.ts'
 import { type LocalEngine, NO_SOCKET } from '../node/local-node.ts'
-import { createLegacyFiles } from '../node/me-files.ts'
+import { createMeFiles } from '../node/me-files.ts'
 import { CHILD_EXITS_FILE, CHILD_RESTARTS_FILE, SWARM_TASK_FILE } from '../node/paths.ts'
 
 /** Docker's default time between SIGTERM and SIGKILL. */
@@ -86,7 +86,7 @@ export const startChildSupervision = async (
     const stopTimeoutMs = async () => DEFAULT_STOP_TIMEOUT_S * 1000
     return { stopTimeoutMs, wake: () => {}, stop: async () => {}, done: Promise.resolve() }
   }
-  const nodeFiles = createLegacyFiles(log)
+  const nodeFiles = createMeFiles(log)
   const supervisor: ChildSupervisor = superviseChildren({
     docker: engine.docker,
     node: {

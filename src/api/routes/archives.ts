@@ -2,10 +2,10 @@ import { SetImportBodySchema, SetSnapshotBodySchema } from '../schema/archives.t
 import type { ApiBody } from '../schema/components.ts'
 import { TransferBodySchema } from '../schema/requests.ts'
 import { requireProjects } from '../server/projects-api.ts'
-import { JSON_TYPE, json, type Route, routeWithBody } from '../server/route.ts'
+import { type ApiRoute, JSON_TYPE, json, routeWithBody } from '../server/route.ts'
 import { describeAction, respond } from './custody.ts'
 
-export const archiveRoutes: readonly Route[] = [
+export const archiveRoutes: readonly ApiRoute[] = [
   {
     method: 'GET',
     path: '/v1/volumes/sets',

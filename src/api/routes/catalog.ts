@@ -1,7 +1,7 @@
 import { listLeaders } from '../../cluster/catalog/leader.ts'
 import { groupByRole } from '../../cluster/catalog/oldest.ts'
 import type { ApiBody } from '../schema/components.ts'
-import { JSON_TYPE, json, type Route } from '../server/route.ts'
+import { type ApiRoute, JSON_TYPE, json } from '../server/route.ts'
 import { longPoll, WATCH_PARAMS } from '../server/watch/long-poll.ts'
 import { cacheRendering } from '../server/watch/render-cache.ts'
 
@@ -33,7 +33,7 @@ const renderLeaders = cacheRendering<ApiBody<'Leaders'>>((snapshot, index) => ({
   })),
 }))
 
-export const catalogRoutes: readonly Route[] = [
+export const catalogRoutes: readonly ApiRoute[] = [
   {
     method: 'GET',
     path: '/v1/members',

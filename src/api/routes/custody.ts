@@ -9,12 +9,12 @@ import {
   VolumeMoveBodySchema,
 } from '../schema/requests.ts'
 import { requireProjects } from '../server/projects-api.ts'
-import { JSON_TYPE, json, type Route, routeWithBody } from '../server/route.ts'
+import { type ApiRoute, JSON_TYPE, json, routeWithBody } from '../server/route.ts'
 
 export const describeAction = (
   action: string,
   summary: string,
-): Omit<Route, 'body' | 'handle'> => ({
+): Omit<ApiRoute, 'body' | 'handle'> => ({
   method: 'POST',
   path: `/v1/volumes/${action}`,
   right: 'run',
@@ -29,7 +29,7 @@ export const describeAction = (
 export const respond = async (id: Promise<string | undefined>) =>
   json<ApiBody<'TransferResult'>>({ id: await id })
 
-export const custodyRoutes: readonly Route[] = [
+export const custodyRoutes: readonly ApiRoute[] = [
   routeWithBody({
     ...describeAction(
       'move',

@@ -6,11 +6,11 @@ import { HttpError } from '../server/http-error.ts'
 import { toProblem } from '../server/problem.ts'
 import { isDirectPeerRequest } from '../server/rights.ts'
 import {
+  type ApiRoute,
   BYTES_TYPE,
   JSON_TYPE,
   json,
   NDJSON_TYPE,
-  type Route,
   type RouteRequest,
   type RouteResponse,
   routeWithBody,
@@ -125,7 +125,7 @@ const getLargePayload = (request: RouteRequest): RouteResponse => {
   return { type: BYTES_TYPE, body: bytes }
 }
 
-export const eventRoutes: readonly Route[] = [
+export const eventRoutes: readonly ApiRoute[] = [
   {
     method: 'GET',
     path: '/v1/bodies/{digest}',

@@ -1,7 +1,7 @@
 import type { ApiBody } from '../schema/components.ts'
 import type { NodeApi } from '../server/node-api.ts'
 import { createProblem, problemResponse } from '../server/problem.ts'
-import { JSON_TYPE, json, type Route } from '../server/route.ts'
+import { type ApiRoute, JSON_TYPE, json } from '../server/route.ts'
 
 const okResponse = () => json<ApiBody<'Health'>>({ status: 'ok' })
 
@@ -25,7 +25,7 @@ const findNotReadyReasons = (api: NodeApi): string[] => {
 const joinNames = (children: readonly { name: string }[]): string =>
   children.map(({ name }) => name).join(', ')
 
-export const healthRoutes: readonly Route[] = [
+export const healthRoutes: readonly ApiRoute[] = [
   {
     method: 'GET',
     path: '/healthz',

@@ -2,14 +2,14 @@ import type { ApiBody } from '../schema/components.ts'
 import { HostUpdateBodySchema, VolumesForgetBodySchema } from '../schema/requests.ts'
 import { RisksReportedSchema } from '../schema/risks.ts'
 import { requireProjects } from '../server/projects-api.ts'
-import { JSON_TYPE, type Route, routeWithBody } from '../server/route.ts'
+import { type ApiRoute, JSON_TYPE, routeWithBody } from '../server/route.ts'
 import { longPollValue, WATCH_PARAMS } from '../server/watch/long-poll.ts'
 
 const NO_HOST = { 404: 'This node runs no services, or there is no such host.' }
 const APPLYING = { 204: 'The hosts are applying the change.' }
 const MAX_VOLUME_LIST_BYTES = 1024 * 1024
 
-export const hostRoutes: readonly Route[] = [
+export const hostRoutes: readonly ApiRoute[] = [
   {
     method: 'GET',
     path: '/v1/hosts',

@@ -2,12 +2,12 @@ import type { ApiBody } from '../schema/components.ts'
 import { ImageLoginsBodySchema, ImageNamesBodySchema } from '../schema/images.ts'
 import { HttpError } from '../server/http-error.ts'
 import { requireProjects } from '../server/projects-api.ts'
-import { BYTES_TYPE, JSON_TYPE, json, type Route, routeWithBody } from '../server/route.ts'
+import { type ApiRoute, BYTES_TYPE, JSON_TYPE, json, routeWithBody } from '../server/route.ts'
 
 const NO_SERVICES = { 404: 'This node runs no services.' }
 const MAX_BODY_BYTES = 1024 * 1024
 
-export const imageRoutes: readonly Route[] = [
+export const imageRoutes: readonly ApiRoute[] = [
   routeWithBody({
     method: 'POST',
     path: '/v1/images/resolve',

@@ -3,9 +3,9 @@ import { MAX_MESSAGE_BYTES, SECRET_PATH } from '../../cluster/secret/replace/sen
 import type { ApiBody } from '../schema/components.ts'
 import { RejoinBodySchema, ReplaceSecretBodySchema } from '../schema/keys.ts'
 import { requireProjects } from '../server/projects-api.ts'
-import { JSON_TYPE, json, type Route, routeWithBody } from '../server/route.ts'
+import { type ApiRoute, JSON_TYPE, json, routeWithBody } from '../server/route.ts'
 
-export const keyRoutes: readonly Route[] = [
+export const keyRoutes: readonly ApiRoute[] = [
   {
     method: 'GET',
     path: '/v1/keys',

@@ -4,10 +4,10 @@ import type { LogLineView, LogsRequest } from '../server/node-api.ts'
 import { toProblem } from '../server/problem.ts'
 import { isPeerRight } from '../server/rights.ts'
 import {
+  type ApiRoute,
   JSON_TYPE,
   json,
   NDJSON_TYPE,
-  type Route,
   type RouteRequest,
   type RouteResponse,
   toJsonLine,
@@ -26,7 +26,7 @@ const LOG_PARAMS = {
     description: 'Keep the connection open and send new lines.',
   },
 }
-const LOG_FORMATS: Route['produces'] = {
+const LOG_FORMATS: ApiRoute['produces'] = {
   [NDJSON_TYPE]: 'LogLine',
   'text/plain': { type: 'string' },
 }
@@ -39,7 +39,7 @@ const requireChild = ({ api, params }: RouteRequest): ApiBody<'Child'> => {
   throw new HttpError('no-route', `this node has no child ${params['child']}; it has ${names}`)
 }
 
-const childActionRoute = (action: 'restart' | 'stop' | 'start', summary: string): Route => ({
+const childActionRoute = (action: 'restart' | 'stop' | 'start', summary: string): ApiRoute => ({
   method: 'POST',
   path: `${CHILD_PATH}/${action}`,
   right: 'control',
@@ -55,7 +55,7 @@ const childActionRoute = (action: 'restart' | 'stop' | 'start', summary: string)
   },
 })
 
-const drainRoute = (action: 'drain' | 'undrain', summary: string): Route => ({
+const drainRoute = (action: 'drain' | 'undrain', summary: string): ApiRoute => ({
   method: 'POST',
   path: `/v1/${action}`,
   right: 'control',
@@ -99,7 +99,7 @@ const streamLogs = async (
     : { type: NDJSON_TYPE, body: toNdjson(lines) }
 }
 
-export const nodeRoutes: readonly Route[] = [
+export const nodeRoutes: readonly ApiRoute[] = [
   drainRoute('drain', 'Hides the service of this node, and stops its children after a delay.'),
   drainRoute('undrain', 'Starts the children of a drained node, and advertises its service again.'),
   {

@@ -5,9 +5,9 @@ import type { NodeApi } from '../server/node-api.ts'
 import { parseQuery } from '../server/query.ts'
 import { FORWARDED_HEADERS, isPeerRight } from '../server/rights.ts'
 import {
+  type ApiRoute,
   JSON_TYPE,
   json,
-  type Route,
   type RouteRequest,
   type RouteResponse,
 } from '../server/route.ts'
@@ -27,7 +27,7 @@ const RESPONSE_HEADERS = [
   'x-accel-buffering',
 ]
 
-export const channelsRoute: Route = {
+export const channelsRoute: ApiRoute = {
   method: 'GET',
   path: '/v1/channels',
   right: 'read',
@@ -40,7 +40,7 @@ export const channelsRoute: Route = {
  * Forwards a GET request to another node. Only routes with the right `read` are forwarded, because
  * this node has more rights on the other node than the client has here.
  */
-export const forwardRoute = (router: Router): Route => ({
+export const forwardRoute = (router: Router): ApiRoute => ({
   method: 'GET',
   path: '/v1/nodes/{node}/{path}',
   hasWildcard: true,

@@ -1,11 +1,11 @@
 import type { ApiBody } from '../schema/components.ts'
 import { requireProjects } from '../server/projects-api.ts'
-import { JSON_TYPE, json, type Route } from '../server/route.ts'
+import { type ApiRoute, JSON_TYPE, json } from '../server/route.ts'
 import { longPollValue, WATCH_PARAMS } from '../server/watch/long-poll.ts'
 
 const NO_HOST = { 404: 'This node runs no services.' }
 
-export const policyRoutes: readonly Route[] = [
+export const policyRoutes: readonly ApiRoute[] = [
   {
     method: 'GET',
     path: '/v1/alerts',

@@ -1,7 +1,7 @@
 // Logs can hold secrets that are long gone from the running containers, so these routes need `run`.
 import { PreviousLogsDeleteBodySchema } from '../schema/requests.ts'
 import { requireProjects } from '../server/projects-api.ts'
-import { NDJSON_TYPE, type Route, routeWithBody, toJsonLine } from '../server/route.ts'
+import { type ApiRoute, NDJSON_TYPE, routeWithBody, toJsonLine } from '../server/route.ts'
 
 const NAME_PATTERN = /^[\w.-]{1,128}$/
 const TIME_PATTERN = /^\d{1,12}(\.\d{1,20})?$/
@@ -9,7 +9,7 @@ const NO_HOST = { 404: 'This node runs no services.' }
 
 const toNumber = (text: string | undefined): number | undefined => (text ? Number(text) : undefined)
 
-export const previousLogRoutes: readonly Route[] = [
+export const previousLogRoutes: readonly ApiRoute[] = [
   {
     method: 'GET',
     path: '/v1/previous-logs',

@@ -12,10 +12,10 @@ import {
 } from '../schema/requests.ts'
 import { type ProjectsApi, requireProjects } from '../server/projects-api.ts'
 import {
+  type ApiRoute,
   JSON_TYPE,
   json,
   NDJSON_TYPE,
-  type Route,
   type RouteRequest,
   type RouteResponse,
   routeWithBody,
@@ -67,7 +67,7 @@ const runAction = async (
   return { type: NDJSON_TYPE, body: streamProgress(projects, project, result, request.signal) }
 }
 
-const describeAction = (action: string, summary: string): Omit<Route, 'body' | 'handle'> => ({
+const describeAction = (action: string, summary: string): Omit<ApiRoute, 'body' | 'handle'> => ({
   method: 'POST',
   path: `/v1/projects/{project}/${action}`,
   right: 'run',
@@ -76,7 +76,7 @@ const describeAction = (action: string, summary: string): Omit<Route, 'body' | '
   statuses: { 404: 'This node runs no services.' },
 })
 
-export const projectRoutes: readonly Route[] = [
+export const projectRoutes: readonly ApiRoute[] = [
   {
     method: 'GET',
     path: '/v1/projects',

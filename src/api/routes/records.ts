@@ -1,7 +1,7 @@
 import type { ApiBody } from '../schema/components.ts'
 import { KvPutBodySchema } from '../schema/requests.ts'
 import { HttpError } from '../server/http-error.ts'
-import { JSON_TYPE, json, type Route, routeWithBody } from '../server/route.ts'
+import { type ApiRoute, JSON_TYPE, json, routeWithBody } from '../server/route.ts'
 import { longPollValue, WATCH_PARAMS, waitForChange } from '../server/watch/long-poll.ts'
 
 /** Must be shorter than the time that other nodes wait for a response. */
@@ -10,7 +10,7 @@ const TABLE_POLL_MS = 20_000
 const MAX_KV_BODY_BYTES = 400 * 1024
 const KEY_PATTERN = /^[\w./:@-]{0,256}$/
 
-export const recordRoutes: readonly Route[] = [
+export const recordRoutes: readonly ApiRoute[] = [
   {
     method: 'GET',
     path: '/v1/kv',

@@ -1,7 +1,7 @@
 import { toReplicaInfos } from '../../cluster/catalog/replicas/replica-info.ts'
 import type { ApiBody } from '../schema/components.ts'
 import { HttpError } from '../server/http-error.ts'
-import { JSON_TYPE, json, type Route } from '../server/route.ts'
+import { type ApiRoute, JSON_TYPE, json } from '../server/route.ts'
 import { longPoll, WATCH_PARAMS } from '../server/watch/long-poll.ts'
 import { cacheRendering } from '../server/watch/render-cache.ts'
 
@@ -22,7 +22,7 @@ const renderListing = cacheRendering<object, 'replicas'>(
   }),
 )
 
-export const replicaRoutes: readonly Route[] = [
+export const replicaRoutes: readonly ApiRoute[] = [
   {
     method: 'GET',
     path: '/v1/replicas',

@@ -1,5 +1,5 @@
 import type { ApiMetrics } from '../server/metrics.ts'
-import { JSON_TYPE, json, type Route } from '../server/route.ts'
+import { type ApiRoute, JSON_TYPE, json } from '../server/route.ts'
 import { createRouter, type Router } from '../server/router.ts'
 import { archiveRoutes } from './archives.ts'
 import { catalogRoutes } from './catalog.ts'
@@ -22,7 +22,7 @@ import { streamRoute } from './stream.ts'
 
 /** The router over all routes of the API. */
 export const createApiRouter = (metrics: ApiMetrics): Router => {
-  const routes: readonly Route[] = [
+  const routes: readonly ApiRoute[] = [
     ...catalogRoutes,
     ...replicaRoutes,
     ...nodeRoutes,

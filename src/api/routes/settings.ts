@@ -1,12 +1,12 @@
 import type { ApiBody } from '../schema/components.ts'
 import { HostSettingsBodySchema } from '../schema/requests.ts'
 import { requireProjects } from '../server/projects-api.ts'
-import { JSON_TYPE, json, type Route, routeWithBody } from '../server/route.ts'
+import { type ApiRoute, JSON_TYPE, json, routeWithBody } from '../server/route.ts'
 
 const NO_HOST = { 404: 'This node runs no services.' }
 
 /** The settings include the token of the published API, so only the control socket may read them. */
-export const settingsRoutes: readonly Route[] = [
+export const settingsRoutes: readonly ApiRoute[] = [
   {
     method: 'GET',
     path: '/v1/settings',

@@ -5,7 +5,7 @@ import type { ReplicaSnapshot } from '../../cluster/catalog/replicas/replica-cat
 import { type ReplicaInfo, toReplicaInfos } from '../../cluster/catalog/replicas/replica-info.ts'
 import { memoizeFrozen } from '../../lib/memoize.ts'
 import type { NodeApi } from '../server/node-api.ts'
-import { EVENT_STREAM_TYPE, type Route, type RouteRequest } from '../server/route.ts'
+import { type ApiRoute, EVENT_STREAM_TYPE, type RouteRequest } from '../server/route.ts'
 import type { ChangeTracker } from '../server/watch/change-tracker.ts'
 
 const HEARTBEAT_MS = 15_000
@@ -130,7 +130,7 @@ export async function* streamChanges(
   }
 }
 
-export const streamRoute: Route = {
+export const streamRoute: ApiRoute = {
   method: 'GET',
   path: '/v1/stream',
   right: 'read',

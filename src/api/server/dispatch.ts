@@ -15,7 +15,7 @@ import { problemHeaders, problemResponse, toProblem } from './problem.ts'
 import { parseQuery } from './query.ts'
 import { hasBody, readJson } from './read-body.ts'
 import { type GrantedRight, hasRight, isPeerRight } from './rights.ts'
-import type { Route, RouteResponse } from './route.ts'
+import type { ApiRoute, RouteResponse } from './route.ts'
 import { closeSignal, sendResponse } from './send.ts'
 import type { ChangeTracker } from './watch/change-tracker.ts'
 
@@ -41,7 +41,7 @@ export const createDispatcher = (
   const handle = async (
     request: IncomingMessage,
     signal: AbortSignal,
-    onRouted: (route: Route) => void,
+    onRouted: (route: ApiRoute) => void,
   ): Promise<RouteResponse> => {
     const { method = '', url = '', headers } = request
     if (url.length > MAX_URL_LENGTH) {
@@ -111,7 +111,7 @@ export const createDispatcher = (
   }
 }
 
-const forbiddenError = (granted: GrantedRight, { right: required }: Route): HttpError =>
+const forbiddenError = (granted: GrantedRight, { right: required }: ApiRoute): HttpError =>
   new HttpError(
     'forbidden',
     granted === 'gossip'

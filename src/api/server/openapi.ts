@@ -3,9 +3,9 @@
 import { type OverrideSchemaContext, toJsonSchemaDefs } from '@valibot/to-json-schema'
 import type { GenericSchema } from 'valibot'
 import { components } from '../schema/components.ts'
-import { JSON_TYPE, PROBLEM_TYPE, type Route } from './route.ts'
+import { type ApiRoute, JSON_TYPE, PROBLEM_TYPE } from './route.ts'
 
-export const buildOpenApiDocument = (routes: readonly Route[], version: string): object => {
+export const buildOpenApiDocument = (routes: readonly ApiRoute[], version: string): object => {
   const paths: Record<string, Record<string, object>> = {}
   for (const route of routes) {
     paths[route.path] = { ...paths[route.path], [route.method.toLowerCase()]: toOperation(route) }
@@ -53,7 +53,7 @@ const findComponentName = (schema: GenericSchema): string => {
   return name
 }
 
-const toOperation = (route: Route): object => ({
+const toOperation = (route: ApiRoute): object => ({
   operationId: operationId(route),
   summary: route.summary,
   'x-right': route.right,
@@ -80,7 +80,7 @@ const toOperation = (route: Route): object => ({
   responses: toResponses(route),
 })
 
-const toResponses = ({ query, produces = {}, statuses = {} }: Route): object => {
+const toResponses = ({ query, produces = {}, statuses = {} }: ApiRoute): object => {
   const content = Object.entries(produces).map(([mediaType, schema]) => [
     mediaType,
     { schema: typeof schema === 'string' ? toReference(schema) : schema },
@@ -104,5 +104,5 @@ const toResponses = ({ query, produces = {}, statuses = {} }: Route): object => 
 }
 
 /** `GET /v1/children/{child}/logs` becomes `get_children_child_logs`. */
-const operationId = ({ method, path }: Route): string =>
+const operationId = ({ method, path }: ApiRoute): string =>
   [method.toLowerCase(), ...path.split(/\W+/).filter((part) => part && part !== 'v1')].join('_')

@@ -54,7 +54,7 @@ type RouteBody<Schema extends BodySchema> = {
   payloadFields?: readonly string[]
 }
 
-export type Route = {
+export type ApiRoute = {
   method: 'GET' | 'POST'
   /** For example `/v1/children/{child}`. */
   path: string
@@ -76,11 +76,11 @@ export type Route = {
 
 /** Defines a route whose handler receives the request body, validated by the schema that documents it. */
 export const routeWithBody = <Schema extends BodySchema>(
-  route: Omit<Route, 'body' | 'handle'> & {
+  route: Omit<ApiRoute, 'body' | 'handle'> & {
     body: RouteBody<Schema>
     handle(request: RouteRequest, body: InferInput<Schema>): Promise<RouteResponse>
   },
-): Route => ({
+): ApiRoute => ({
   ...route,
   handle: (request) =>
     route.handle(request, parseBody(route.body.schema, request.rawBody, route.body.payloadFields)),

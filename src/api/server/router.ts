@@ -1,12 +1,12 @@
 import { HttpError } from './http-error.ts'
-import type { Route } from './route.ts'
+import type { ApiRoute } from './route.ts'
 
-type RouteMatch = { route: Route; params: Record<string, string> }
+type RouteMatch = { route: ApiRoute; params: Record<string, string> }
 
 /** Finds the route for a request. Throws HttpError `no-route` or `method`. */
 export type Router = (method: string, path: string) => RouteMatch
 
-export const createRouter = (routes: readonly Route[]): Router => {
+export const createRouter = (routes: readonly ApiRoute[]): Router => {
   const compiled = routes.map((route) => {
     const parts = route.path.split('/')
     return { route, parts, wildcardAt: route.hasWildcard ? parts.length - 1 : undefined }

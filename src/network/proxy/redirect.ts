@@ -3,14 +3,14 @@ import { type HelperContext, runNodeHelper } from '../../drivers/docker/helpers/
 import { NetworkError } from '../errors.ts'
 
 /** Sends the node's traffic for `net` through the container at `via`. */
-export type Route = {
+export type SubnetRoute = {
   net: string
   via: string
   /** The node's addresses on the network of `via`, whose other containers learn its MAC address. */
   announced?: readonly string[]
 }
 
-const routeArgs = ({ net, via, announced = [] }: Route): string[] => [net, via, ...announced]
+const routeArgs = ({ net, via, announced = [] }: SubnetRoute): string[] => [net, via, ...announced]
 
 /**
  * TCP starts with small segments and tries larger ones, so it needs no ICMP on a link with a small
@@ -36,7 +36,7 @@ export const redirectToProxy = (
 export const claimServiceSubnet = (
   helper: HelperContext,
   { net, address, port }: { net: string; address: string; port: number },
-  route?: Route,
+  route?: SubnetRoute,
 ): Promise<void> => {
   const args = [net, address, String(port), ...(route ? routeArgs(route) : [])]
   const claim = (sysctls?: Record<string, string>): Promise<void> =>
@@ -47,7 +47,7 @@ export const claimServiceSubnet = (
   })
 }
 
-export const routeServiceSubnet = (helper: HelperContext, route: Route): Promise<void> =>
+export const routeServiceSubnet = (helper: HelperContext, route: SubnetRoute): Promise<void> =>
   runNetworkScript(helper, 'route-services', routeArgs(route))
 
 const runNetworkScript = async (
