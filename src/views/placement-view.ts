@@ -142,7 +142,7 @@ const toReplicaView = (slot: Slot, context: DetailsContext): ReplicaView => {
     ...describeLocation(slot),
     ready: isReady,
     moving: !run && (isMigration || (stuck === undefined && !isPlaced)),
-    ...(stuck !== undefined && { stuck }),
+    ...(stuck !== undefined && { stuck, stuck_code: slot.blocked ? 'other' : 'held-by-data' }),
     ...(report && { status: report.status }),
     ...(run && { run: toRunView(run) }),
     ...toReplicaDetails(slot, report, context),

@@ -90,8 +90,8 @@ export const createStockedCluster = async (t: TestContext, composeFile?: string)
         const given = { self, ...Object.fromEntries(searchParams), ...body }
         response.end(JSON.stringify((await routes[pathname]?.(given, closed.signal)) ?? {}))
       } catch (error) {
-        const { code = 'conflict', message } = error as Error & { code?: string }
-        response.writeHead(409).end(JSON.stringify({ code, detail: message }))
+        const { code = 'conflict', message, ...details } = error as Error & { code?: string }
+        response.writeHead(409).end(JSON.stringify({ ...details, code, detail: message }))
       }
     }).on('connect', ({ url = '' }, socket: Duplex) => {
       socket.write('HTTP/1.1 200 OK\r\n\r\n')

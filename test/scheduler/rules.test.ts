@@ -73,6 +73,11 @@ describe('replicas', () => {
     const assertNoDowntime = () => assert.equal(sim.where('web').length >= 3, true)
     updateHost(sim, 'h2', { drained: true }, assertNoDowntime)
     assert.deepEqual(blockedReasons(sim), ['stays with its data, though h2 is drained'])
+    const { replicas } = toPlacementView(sim.host('h1').view!, 0)
+    assert.deepEqual(
+      replicas.flatMap(({ stuck_code }) => stuck_code ?? []),
+      ['held-by-data'],
+    )
     updateHost(sim, 'h2', { drained: false })
     assert.equal(sim.where('web').includes('h2'), false)
     sim.starts.length = 0

@@ -11,6 +11,7 @@ export const ProblemSchema = described(
     status: CountSchema,
     detail: v.string(),
     code: describedString('A stable, machine-readable code.'),
+    reason_code: v.optional(describedString('Why a promotion is refused, such as `no-majority`.')),
   }),
   'Problem details (RFC 9457).',
 )

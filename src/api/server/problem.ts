@@ -40,7 +40,9 @@ export const toProblem = (error: unknown): ProblemDetails => {
   const [status, title] = known ?? (error.retryable ? UNAVAILABLE : FAILED)
   // A query filter is part of the body, so clients get the code for an invalid body.
   const code = error.code === 'filter' ? 'json' : error.code
-  return createProblem(status, title, code, describeError(error))
+  const problem = createProblem(status, title, code, describeError(error))
+  const { reason_code } = error.facts
+  return typeof reason_code === 'string' ? { ...problem, reason_code } : problem
 }
 
 const findDomainStatus = ({ code, retryable }: SerfnodeError): StatusAndTitle | undefined => {

@@ -66,8 +66,17 @@ const isHanging = (link: NodeLink, signal: AbortSignal): Promise<boolean> =>
 const readProblem = async (status: number, body: AsyncIterable<Buffer>): Promise<NodeError> => {
   // The status alone still tells a refusal from a failure.
   const problem = await lastOf(readObjects(body)).catch(() => undefined)
-  const { code = 'unknown', detail = `status ${status}` } = { ...problem }
-  return new NodeError({ status, code: String(code), detail: String(detail) })
+  const {
+    code = 'unknown',
+    detail = `status ${status}`,
+    reason_code,
+  }: Record<string, unknown> = { ...problem }
+  return new NodeError({
+    status,
+    code: String(code),
+    detail: String(detail),
+    ...(typeof reason_code === 'string' && { reason_code }),
+  })
 }
 
 async function* readObjects(body: AsyncIterable<Buffer>) {

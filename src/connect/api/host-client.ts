@@ -1,10 +1,12 @@
 // The client for a node in a container of an engine, with all rights.
+
 import { hostDisplayState, UNREACHABLE } from '../../cluster/catalog/display-state.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { describeError } from '../../lib/errors.ts'
 import type { HostView } from '../../views/placement-view.ts'
 import type { Machines } from '../../views/text/machines.ts'
 import { createBridgeLink } from '../bridge/bridge.ts'
+import { convertOlderAnswers } from '../legacy/older-node.ts'
 import { createNodeClient } from './node-client.ts'
 import { type Explanation, hasApiCode, type RequestFailure } from './node-error.ts'
 
@@ -34,7 +36,13 @@ export const createHostClient = (
   signal: AbortSignal,
   timeoutMs?: number,
 ) => {
-  const client = createNodeClient(createBridgeLink(docker, id), { signal, timeoutMs, explain })
+  const convert = convertOlderAnswers(() => client.get('/v1/hosts'))
+  const client = createNodeClient(createBridgeLink(docker, id), {
+    signal,
+    timeoutMs,
+    explain,
+    convert,
+  })
   return {
     ...client,
     docker,

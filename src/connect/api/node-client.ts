@@ -10,6 +10,12 @@ const READ_TIMEOUT_MS = 60_000
 const WATCH_WAIT_MS = 30_000
 const LINES = 'application/x-ndjson'
 
+/** Changes what a node has answered before the caller sees it. */
+export type AnswerConverter = {
+  response<Response extends object>(path: string, response: Response): Response
+  failure(path: string, error: NodeError): Promise<NodeError>
+}
+
 type NodeClientOptions = {
   signal: AbortSignal
   /** For `get` and `post`. By default a POST lasts for as long as the node answers other requests. */
@@ -18,22 +24,23 @@ type NodeClientOptions = {
   explain?(failure: RequestFailure): Explanation
   /** For a node that is not trusted: whether a response is usable. */
   accepts?(path: keyof GetRoutes, response: object): boolean
+  convert?: AnswerConverter
 }
 
 /** Calls fail as `exchange` does. The client needs no closing. */
 export const createNodeClient = (
   link: NodeLink,
-  { signal, timeoutMs, explain, accepts = () => true }: NodeClientOptions,
+  { signal, timeoutMs, explain, accepts = () => true, convert }: NodeClientOptions,
 ) => {
   setMaxListeners(0, signal)
-  const explained = (error: unknown): unknown =>
-    error instanceof NodeError ? new NodeError(error.failure, explain?.(error.failure)) : error
+  const explained = ({ failure }: NodeError) => new NodeError(failure, explain?.(failure))
 
   async function* send<Line>(path: string, request: Omit<Exchange, 'signal'>) {
     try {
       yield* exchange(link, path, { ...request, signal }) as AsyncIterable<Line>
     } catch (error) {
-      throw explained(error)
+      if (!(error instanceof NodeError)) throw error
+      throw await (convert?.failure(path, explained(error)) ?? explained(error))
     }
   }
 
@@ -45,7 +52,7 @@ export const createNodeClient = (
     const response = await lastOf(
       send<GetRoutes[Path]>(path + toQuery(query), { timeoutMs: limitMs }),
     )
-    if (response && accepts(path, response)) return response
+    if (response && accepts(path, response)) return convert?.response(path, response) ?? response
     throw explained(noAnswer('malformed', `its response to ${path} has an unexpected format`))
   }
 

@@ -1,13 +1,13 @@
 import { CommandError, type CommandErrorCode } from '../../lib/command-error.ts'
 
 /**
- * Why a request has failed. `status` and `code` are those of the API's problem details. Without a
+ * Why a request has failed. Its fields are those of the API's problem details. Without a
  * usable response the status is 0, and the code one of:
  *
  * - `agent-down`: nothing accepted the connection, so the request was not sent
  * - `lost`, `timeout`, `malformed`: it may have been carried out
  */
-export type RequestFailure = { status: number; code: string; detail: string }
+export type RequestFailure = { status: number; code: string; detail: string; reason_code?: string }
 
 export type Explanation = { message: string; code?: CommandErrorCode; hint?: string }
 

@@ -19,9 +19,14 @@ import { checkMovable, checkTarget } from './check-target.ts'
 
 type TakeoverRule = (view: ClusterView, copy: StoredCopy) => string | undefined
 
-/** Why the services would not run on the copy now, with the way out. */
-export const checkTakeover: TakeoverRule = (view, copy) =>
-  TAKEOVER_RULES.map((rule) => rule(view, copy)).find(Boolean)
+/** Why the services would not run on the copy now, with the way out, and the code of its rule. */
+export const findTakeoverObstacle = (view: ClusterView, copy: StoredCopy) =>
+  Object.entries(TAKEOVER_RULES).flatMap(([code, rule]) => {
+    const reason = rule(view, copy)
+    return reason ? { code, reason } : []
+  })[0]
+
+export const checkTakeover: TakeoverRule = (view, copy) => findTakeoverObstacle(view, copy)?.reason
 
 const wholeSet: TakeoverRule = (_, { lacks }) =>
   lacks && `it lacks the volume ${lacks}; to get at its files: serfnode volume export`
@@ -41,16 +46,19 @@ const fittingHost: TakeoverRule = (view, { services, from, to }) => {
     : checkMovable(state, services)
 }
 
-/** With automatic failover a service runs on exactly half of the hosts, and with `on_cut: majority` it does not start. */
-const majority: TakeoverRule = ({ state, liveness }, { services, volumes }) => {
-  const margin = quorumMargin(liveness)
-  const need =
-    margin <= 0 && listSpecs(state, services).some(needsQuorum)
-      ? 'on_cut: majority needs more than half of the hosts'
-      : margin < 0 &&
-        findStandbyPolicy(state, volumes)?.failover &&
-        'a service with failover does not run in a minority'
-  if (!need) return undefined
+const majority: TakeoverRule = (view, { services }) =>
+  quorumMargin(view.liveness) <= 0 && listSpecs(view.state, services).some(needsQuorum)
+    ? describeMissingHosts('on_cut: majority needs more than half of the hosts', view)
+    : undefined
+
+/** With automatic failover a service also runs on exactly half of the hosts. */
+const half: TakeoverRule = (view, { volumes }) =>
+  quorumMargin(view.liveness) < 0 && findStandbyPolicy(view.state, volumes)?.failover
+    ? describeMissingHosts('a service with failover does not run in a minority', view)
+    : undefined
+
+/** A command that reads no code looks for `too few are up without` and `on_cut: majority` in this sentence. */
+const describeMissingHosts = (need: string, { state, liveness }: ClusterView): string => {
   const absent = [...liveness].flatMap(([id, each]) =>
     isDown(each) && each !== 'left' ? hostName(state, id) : [],
   )
@@ -72,7 +80,14 @@ export const describeMissingImage = (host: string, image: string): string =>
     ? `${host} lacks the files ${image}, and tries to fetch them; if no host has them, run: serfnode up`
     : `${host} lacks the image ${image}, and tries to fetch it; wait for that, as serfnode ps shows it; if no host or registry has it, load it there, or build it and run: serfnode up`
 
-const TAKEOVER_RULES = [wholeSet, fittingHost, majority, images]
+/** By the `reason_code` of the refusal in the HTTP API. */
+const TAKEOVER_RULES = {
+  'incomplete-copy': wholeSet,
+  'unfit-host': fittingHost,
+  'no-majority': majority,
+  minority: half,
+  'missing-image': images,
+}
 
 /** The view as it would be after the loss of that host. */
 export const withoutHost = (view: ClusterView, hostId: string): ClusterView =>

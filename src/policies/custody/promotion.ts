@@ -15,7 +15,7 @@ import type { ClusterView } from '../../scheduler/view.ts'
 import { isLost } from '../../scheduler/volumes/lost-volumes.ts'
 import { withPathsOfHost } from '../../spec/service/mounted-paths.ts'
 import { copyName } from '../../spec/service/volume-copies.ts'
-import { checkTakeover, describeMissingImage } from './check-takeover.ts'
+import { describeMissingImage, findTakeoverObstacle } from './check-takeover.ts'
 import type { CustodyContext } from './custody-context.ts'
 import { overlap } from './plan-standby.ts'
 
@@ -28,8 +28,10 @@ export type PromotionRequest = {
   replace?: boolean | undefined
 }
 
-const refuse = (reason: string) =>
-  new SchedulerError('conflict', `cannot promote the copy: ${reason}`)
+const refuse = (reason: string, code = 'other') =>
+  new SchedulerError('conflict', `cannot promote the copy: ${reason}`, {
+    facts: { reason_code: code },
+  })
 
 /** The copy on this host, if it may take over. Throws SchedulerError. */
 export const requirePromotable = (
@@ -45,9 +47,10 @@ export const requirePromotable = (
   )
   if (!copy)
     throw new SchedulerError('not-found', 'this host has no such copy for a deployed service')
-  const obstacle =
-    checkTransfers(view, copy) ?? checkCurrentHost(view, copy, replace) ?? checkTakeover(view, copy)
-  if (obstacle) throw refuse(obstacle)
+  const conflict = checkTransfers(view, copy) ?? checkCurrentHost(view, copy, replace)
+  if (conflict) throw refuse(conflict)
+  const obstacle = findTakeoverObstacle(view, copy)
+  if (obstacle) throw refuse(obstacle.reason, obstacle.code)
   return copy
 }
 

@@ -25,15 +25,3 @@ export const namesCapability = (unfit: string | undefined, capability: string): 
 
 /** Whether the command in an older node has refused a flag. */
 export const isUnknownOption = (stderr: string): boolean => stderr.includes('unknown option')
-
-// No release has a code for the next two. The simulations of `leave` and `host rm` notice a rewording.
-
-/** Whether only its volumes keep a replica on a drained host. */
-export const isHeldByData = (stuck: string | undefined): boolean =>
-  stuck?.startsWith('stays with') ?? false
-
-/** The share of the hosts that must be up, if a promotion was refused for that. */
-export const parseMissingQuorum = (refusal: string): 'majority' | 'half' | undefined => {
-  if (!refusal.includes('too few are up without')) return undefined
-  return refusal.includes('on_cut: majority') ? 'majority' : 'half'
-}

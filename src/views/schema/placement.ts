@@ -60,6 +60,7 @@ export const ReplicaSchema = v.strictObject({
   why: v.optional(describedString('The scheduling rule that chose the host.')),
   since: v.optional(TimestampSchema),
   stuck: v.optional(describedString('Why it cannot be scheduled, or cannot leave its host.')),
+  stuck_code: v.optional(describedString('`held-by-data` if only its data keeps it, or `other`.')),
   unfit: v.record(v.string(), describedString('Why the host with this id cannot run it.')),
   /** Of its newest container. */
   status: v.optional(TaskStatusSchema),

@@ -21,18 +21,18 @@ import {
   withFolder,
 } from './placements.ts'
 
-const stuck = 'stays with its data'
+const held = { stuck: 'stays', stuck_code: 'held-by-data' }
 
 describe('the plan of leave', () => {
   test('moves only what nothing but its volumes holds', () => {
     const replicas = [
-      replica('db', { stuck }),
+      replica('db', held),
       replica('web'),
-      replica('elsewhere', { stuck, host: 'h2' }),
+      replica('elsewhere', { ...held, host: 'h2' }),
       replica('blocked', { stuck: 'no host has room' }),
-      replica('global', { stuck, only: 'h1' }),
-      replica('pinned', { stuck, unfit: { h2: 'lacks a label' } }),
-      replica('files', { stuck }),
+      replica('global', { ...held, only: 'h1' }),
+      replica('pinned', { ...held, unfit: { h2: 'lacks a label' } }),
+      replica('files', held),
     ]
     const placement = placementWith({ replicas })
     const plan = planLeave({ placement, services: [withFolder('files', '/srv/a')] }, placement)
@@ -68,7 +68,7 @@ describe('the plan of leave', () => {
 })
 
 describe('a host that has left', () => {
-  const globals = [replica('agent', { only: 'h1', stuck })]
+  const globals = [replica('agent', { only: 'h1', ...held })]
 
   test('is needed for its volumes and folders, also lost ones, but not those of a global service', () => {
     const volumes = [
@@ -86,7 +86,7 @@ describe('a host that has left', () => {
   })
 
   test('is needed for a replica that it holds, even without a record of data', () => {
-    const placement = placementWith({ replicas: [...globals, replica('db', { stuck })] })
+    const placement = placementWith({ replicas: [...globals, replica('db', held)] })
     assert.deepEqual(listNeededData({ placement, services: [] }, 'h1'), [
       'what shop/db keeps there',
     ])
@@ -95,7 +95,7 @@ describe('a host that has left', () => {
   test('holds a stopped replica until all its data has gone to another host', () => {
     const remains = (volumes: object[], handovers: object[], ready = false) =>
       listRemaining(
-        placementWith({ replicas: [replica('db', { stuck, ready })], volumes }, { handovers }),
+        placementWith({ replicas: [replica('db', { ...held, ready })], volumes }, { handovers }),
       ).length > 0
     const other = transfer({ from: 'h2', services: ['shop/web'] })
     const elsewhere = [volume('data', { host: 'h2' }), volume('logs', { service: 'web' })]

@@ -104,18 +104,17 @@ describe('host rm', () => {
   test('defers a promotion only if the removal makes the majority that it lacks', async (t) => {
     const { routes, view, context } = await openLoss(t)
     const local = await requireHost(context())
-    const check = async (refusal: string, ...others: object[]) => {
+    const check = async (reason_code: string, ...others: object[]) => {
       view['hosts'] = [...hostsWith({}, {}, GONE).toSpliced(1, 1), ...others]
-      routes[PROMOTE] = () => Promise.reject(new Error(refusal))
+      routes[PROMOTE] = () => Promise.reject(Object.assign(new Error('refused'), { reason_code }))
       return (await checkRemoval(local, currentHost('h3') as never, true)).effects[0]?.type
     }
-    const [half, majority] = [
-      'too few are up without h3',
-      'on_cut: majority; too few are up without',
-    ]
+    const half = 'minority'
+    const majority = 'no-majority'
     const [h2, h4] = [currentHost('h2', GONE), currentHost('h4', GONE)]
     assert.deepEqual([await check(half, h2), await check(half, h2, h4)], ['promote', 'refused'])
     assert.equal(await check(majority, h2), 'refused')
+    assert.equal(await check('unfit-host', currentHost('h2', LEFT)), 'refused')
     assert.equal(await check(majority, currentHost('h2', LEFT)), 'promote')
     assert.equal(await check(half, hostWithout('h2', RECOVERY_CAPABILITY)), 'refused')
     await assert.rejects(checkRemoval(local, currentHost('h9') as never, true), /has removed h9/)

@@ -1,5 +1,7 @@
 // Runs commands on one host of a simulated cluster, whose node is the real scheduler and custodian.
+
 import type { TestContext } from 'node:test'
+import { toProblem } from '../../../src/api/server/problem.ts'
 import { runCli } from '../../../src/cli/run-cli.ts'
 import { NodeError } from '../../../src/connect/api/node-error.ts'
 import { createScreen } from '../../../src/lib/terminal/screen.ts'
@@ -51,7 +53,7 @@ export const commandsOn = async (t: TestContext, sim: CustodySimulation, id: str
     try {
       return request.dry_run ? requirePromotable(view(), request) : await change(path, request)
     } catch (error) {
-      throw new NodeError({ status: 409, code: 'conflict', detail: (error as Error).message })
+      throw new NodeError({ ...toProblem(error), detail: (error as Error).message })
     }
   })
   Object.assign(host.docker, { execStream })

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { toProblem } from '../../../src/api/server/problem.ts'
+import { withQuorumCode } from '../../../src/connect/legacy/reason-codes.ts'
 import { updateHostSpec } from '../../../src/scheduler/host-spec.ts'
 import type { ServiceSpec } from '../../../src/spec/service/service-spec.ts'
 import { detailOf, lose, placementOf, promoteDb } from './promoting.ts'
@@ -98,9 +100,9 @@ describe('a standby copy whose host', () => {
     assert.match(warning(sim), /h2 is away/)
   })
 
-  for (const [need, db] of [
-    ['failover', withFailover],
-    ['on_cut: majority', placed(withStandby(), { is_once: true })],
+  for (const [need, code, db] of [
+    ['failover', 'minority', withFailover],
+    ['on_cut: majority', 'no-majority', placed(withStandby(), { is_once: true })],
   ] as const)
     test(`is in a minority is promoted with ${need} only once the dead hosts are removed`, async () => {
       const sim = await simulateCustody({ db })
@@ -109,6 +111,11 @@ describe('a standby copy whose host', () => {
       assert.match(warning(sim), reason)
       await lose(sim, 'h1')
       await assertRefused(sim, reason)
+      const problem = toProblem(await promoteDb(sim).catch((error: unknown) => error))
+      assert.deepEqual([problem.code, problem.reason_code], ['conflict', code])
+      // The command of 1.9.4 reads the sentence instead.
+      const { reason_code: _, ...sentence } = problem
+      assert.equal(withQuorumCode(sentence).reason_code, code)
       for (const id of ['h1', 'h3']) {
         sim.removeHost(id, 'h2')
         await sim.run(5_000)

@@ -1,5 +1,4 @@
 // What `leave` does to the services of a host, and whether the cluster may forget that host. Pure.
-import { isHeldByData } from '../../../spec/legacy/reason-sentences.ts'
 import { listCopies } from '../../../views/diagnosis/copy-notes.ts'
 import { listVolumes, shortVolumeName } from '../../../views/diagnosis/custody-notes.ts'
 import { isHostReporting } from '../../../views/diagnosis/replica-diagnosis.ts'
@@ -46,7 +45,7 @@ export const planLeave = (
   }
   const folders = listDataFolders(services, self)
   const canMove = (replica: ReplicaView): boolean =>
-    isHeldByData(replica.stuck) &&
+    replica.stuck_code === 'held-by-data' &&
     !replica.only &&
     !explainPin(drained, replica, self) &&
     !folders.some(({ service }) => service === serviceOf(replica))

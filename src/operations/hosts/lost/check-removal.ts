@@ -1,9 +1,9 @@
 // Plans the removal of a lost host, and asks the hosts of the copies whether they would take over.
 
 import type { HostClient } from '../../../connect/api/host-client.ts'
+import { NodeError } from '../../../connect/api/node-error.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { pollUntil } from '../../../lib/time.ts'
-import { parseMissingQuorum } from '../../../spec/legacy/reason-sentences.ts'
 import { isHostReporting } from '../../../views/diagnosis/replica-diagnosis.ts'
 import type { HostView, PlacementView } from '../../../views/placement-view.ts'
 import { type CheckedPromotion, checkPromotion } from '../../volumes/promote-copy.ts'
@@ -35,7 +35,7 @@ export const checkRemoval = async (
       return effect
     } catch (error) {
       if (!(error instanceof CommandError)) throw error
-      return endsWithRemoval(error.message, placement, lost)
+      return endsWithRemoval(error, placement, lost)
         ? { ...effect, afterRemoval: true }
         : { ...effect, type: 'refused', reason: error.message }
     }
@@ -47,12 +47,16 @@ export const checkRemoval = async (
 }
 
 /** Only the lost host's vote is in the way. */
-const endsWithRemoval = (refusal: string, placement: PlacementView, lost: HostView): boolean => {
-  const quorum = parseMissingQuorum(refusal)
-  if (!quorum || !waitsForCopies(placement, lost)) return false
+const endsWithRemoval = (
+  refusal: CommandError,
+  placement: PlacementView,
+  lost: HostView,
+): boolean => {
+  if (!(refusal instanceof NodeError) || !waitsForCopies(placement, lost)) return false
   const voters = placement.hosts.filter(({ id, left }) => id !== lost.id && !left)
   const margin = 2 * voters.filter(isHostReporting).length - voters.length
-  return quorum === 'majority' ? margin > 0 : margin >= 0
+  const { reason_code: code } = refusal.failure
+  return (code === 'no-majority' && margin > 0) || (code === 'minority' && margin >= 0)
 }
 
 const REMOVAL_SYNC = { timeoutMs: 15_000, intervalMs: 300 }
