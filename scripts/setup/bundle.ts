@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url'
 import { build, type Plugin } from 'esbuild'
 import { stableHash } from '../../src/lib/hash.ts'
 import { BUNDLES, CACHED_BUNDLES } from '../../src/operations/base-image/bundles.ts'
+import { embedScripts } from './embed-scripts.ts'
 import { collectLicenses } from './licenses.ts'
 import { DIST, ROOT } from './paths.ts'
 
@@ -15,12 +16,16 @@ type ModifiedTimes = Record<string, number>
 
 const modifiedMs = async (file: string): Promise<number> => (await stat(file)).mtimeMs
 
+const recordTime = async (times: ModifiedTimes, path: string): Promise<void> => {
+  times[relative(ROOT, path)] = await modifiedMs(path)
+}
+
 /** Records the time of each file before it is read, so that a change during the build is detected later. */
 const recordTimes = (times: ModifiedTimes): Plugin => ({
   name: 'record times',
   setup: ({ onLoad }) => {
     onLoad({ filter: /./ }, async ({ path }) => {
-      times[relative(ROOT, path)] = await modifiedMs(path)
+      await recordTime(times, path)
       return undefined
     })
   },
@@ -118,7 +123,7 @@ export const bundle = async (): Promise<void> => {
       define: { 'import.meta.url': '__url' },
       // `serfnode build` uses it to bundle handlers, if it is installed.
       external: ['esbuild'],
-      plugins: [recordTimes(times)],
+      plugins: [recordTimes(times), embedScripts((path) => recordTime(times, path))],
       logLevel: 'silent',
     })
     const write = CACHED_BUNDLES.includes(name) ? writeWithLauncher : replace
