@@ -3,6 +3,7 @@
 import { isHostReachable } from '../../connect/engine/host-engines.ts'
 import type { DockerVolume } from '../../drivers/docker/client.ts'
 import { CommandError } from '../../lib/command-error.ts'
+import { embedScript } from '../../lib/embed-script.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { isPlainVolume, runAmongVolumes } from '../../runtime/volumes/copies/copy-volumes.ts'
 import { type CopyRole, parseCopyName } from '../../spec/service/volume-copies.ts'
@@ -95,9 +96,8 @@ const measureVolumes = async (
   access: HostAccess,
   volumes: readonly DockerVolume[],
 ): Promise<Map<string, number>> => {
-  // A file may vanish while it is counted.
   const request = {
-    script: 'du -sB1 -- "$@" 2>/dev/null || true',
+    script: embedScript('./measure-folders.sh', import.meta.url),
     args: volumes.map(({ Name }) => Name),
     isReadOnly: true,
   }

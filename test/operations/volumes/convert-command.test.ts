@@ -21,7 +21,7 @@ const openShop = async (t: TestContext, file = composeFile('./data:/data')) => {
   const { h1, view, routes, helpers } = cluster
   const folder = { kind: 'folder', fingerprint: 'same', parts: [] as string[] }
   helpers.run = ({ Config }) => {
-    const [, , script = '', , ...parts] = Config.Entrypoint as string[]
+    const [, , script = '', , , ...parts] = Config.Entrypoint as string[]
     if (script.includes('sha256sum')) return folder.fingerprint
     folder.parts = parts
     return folder.kind

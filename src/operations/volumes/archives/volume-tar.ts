@@ -4,6 +4,7 @@ import { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { finished } from 'node:stream/promises'
 import { inspectVolumeIfExists } from '../../../drivers/docker/inspect.ts'
+import { embedScript } from '../../../lib/embed-script.ts'
 import { type AttachedHelper, startAttachedHelper } from '../../../runtime/attached-helper.ts'
 import { LABEL } from '../../../runtime/labels.ts'
 import { VolumeCopyError, type VolumeEngine } from '../../../runtime/volumes/copies/copy-volumes.ts'
@@ -13,16 +14,8 @@ import { toVolumeAccess } from '../../../runtime/volumes/copies/workspace.ts'
 export type TarSubject = { volume: string; prefix?: string; folder?: string }
 
 const ROOT = '/archive'
-const TAR = `tar --numeric-owner --acls --xattrs --xattrs-include='*' -C "$1"`
-/** The same files give the same bytes, which a backup tool then stores once. */
-const REPRODUCIBLE =
-  '--format=posix --sort=name --pax-option=exthdr.name=%d/PaxHeaders/%f,delete=atime,delete=ctime'
-const PACK = `exec ${TAR} ${REPRODUCIBLE} --sparse --warning=no-file-ignored -c "$2"`
-/** tar accepts an archive that was cut off between two files. With -R it says whether it saw the end mark. */
-export const UNPACK = `end=$(${TAR} --warning=no-timestamp -xpR)
-case $end in *'Block of NULs'*) ;; *) echo 'the input is no complete tar archive' >&2; exit 1 ;; esac
-cat >/dev/null
-sync -f "$1/$2"`
+const PACK = embedScript('./pack.sh', import.meta.url)
+export const UNPACK = embedScript('./unpack.sh', import.meta.url)
 
 /** The helper has no other volume, so whatever an archive says, it reaches no other data. */
 const startTar = (

@@ -37,10 +37,10 @@ export const copyFolder = async (
     await copyLive(workspace, incoming, onProgress)
     await stopUsers()
     await removeStoppedReplicas(engine, conversion)
-    const fingerprint = await workspace.runShell(FINGERPRINT)
+    const fingerprint = await workspace.runShell(FINGERPRINT, FOLDER_PATH)
     await workspace.run('restage', FOLDER_PATH, volumePath(incoming), 'last')
     await workspace.run('flush', volumePath(incoming))
-    if (fingerprint === (await workspace.runShell(FINGERPRINT))) return fingerprint
+    if (fingerprint === (await workspace.runShell(FINGERPRINT, FOLDER_PATH))) return fingerprint
     throw new VolumeCopyError(
       `another program on ${engine.name} writes to ${source}; stop it first`,
     )

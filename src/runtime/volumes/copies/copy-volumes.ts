@@ -8,6 +8,7 @@ import type { Docker, DockerVolume } from '../../../drivers/docker/client.ts'
 import type { ContainerInspect, ContainerSummary } from '../../../drivers/docker/container-types.ts'
 import { isDockerError } from '../../../drivers/docker/errors.ts'
 import { inspectVolumeIfExists } from '../../../drivers/docker/inspect.ts'
+import { embedScript } from '../../../lib/embed-script.ts'
 import { SerfnodeError } from '../../../lib/errors.ts'
 import { deadlineSignal, pause } from '../../../lib/time.ts'
 import { copyName } from '../../../spec/service/volume-copies.ts'
@@ -122,7 +123,7 @@ export const runAmongVolumes = (
     Target: '/volumes',
     ReadOnly: isReadOnly,
   } as const
-  const command = ['sh', '-ec', `cd /volumes; ${script}`, 'sh', ...args]
+  const command = ['env', '-C', mount.Target, 'sh', '-ec', script, 'sh', ...args]
   const spec = {
     purpose: 'volumes',
     image,
@@ -137,27 +138,16 @@ export const assertRenamable = async (
   engine: VolumeEngine,
   volumes: readonly DockerVolume[],
 ): Promise<void> => {
-  const script = `for name; do
-    [ "$(stat -c %m%F "$name/_data")" = /volumesdirectory ] && continue
-    echo "the folder of volume $name is a link, or on a disk of its own" >&2; exit 1
-  done`
   if (volumes[0])
     await runAmongVolumes(engine, volumes[0], {
-      script,
+      script: embedScript('./assert-renamable.sh', import.meta.url),
       args: volumes.map(({ Name }) => Name),
       isReadOnly: true,
     })
 }
 
-/** The kernel refuses to replace a folder that has anything in it. Without the source, it is done already. */
-export const RENAME = `
-if [ -d "$1" ]; then
-  [ -z "$(ls -A "$1")" ] && [ -n "$(ls -A "$2")" ] || mv -T --no-copy "$1" "$2"
-  sync "\${2%/*}" "\${1%/*}"
-fi`
-
-/** The note `$3` tells a rename that has happened from a copy that was never there. */
-export const INSTALL = `[ ! -d "$1" ] || { touch "$3"; sync "\${3%/*}"; }; [ -e "$3" ] || { echo "the copy $1 is gone" >&2; exit 1; }; ${RENAME}`
+export const RENAME = embedScript('./rename-folder.sh', import.meta.url)
+export const INSTALL = embedScript('./note-rename.sh', import.meta.url) + RENAME
 
 /** Renames the volume to its superseded name, if it exists. */
 export const setAsideVolume = async (

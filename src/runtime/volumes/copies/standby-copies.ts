@@ -1,5 +1,7 @@
 // Takes consistent copies for an export or a standby, and sends the latter to another host.
+
 import { inspectVolumeIfExists } from '../../../drivers/docker/inspect.ts'
+import { embedScript } from '../../../lib/embed-script.ts'
 import { isRetryable } from '../../../lib/errors.ts'
 import { deadlineSignal } from '../../../lib/time.ts'
 import { copyName } from '../../../spec/service/volume-copies.ts'
@@ -126,9 +128,7 @@ const keepOnly = async (
   for (const name of standbys) await workspace.run('keep', volumePath(name), `${copy ?? ''}`)
 }
 
-/** A change to a file that is shared with the complete copy would change that too. */
-export const REMOVE_SHARED_FILES =
-  'for folder; do [ ! -d "$folder" ] || find "$folder" ! -type d -links +1 -delete; done'
+export const REMOVE_SHARED_FILES = embedScript('./remove-shared-files.sh', import.meta.url)
 
 /** Leaves the latest complete copy, whose time it resolves to, and what has arrived of the next. */
 const prepareNextCopy = async (
