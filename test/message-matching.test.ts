@@ -14,7 +14,6 @@ const MATCHING = new RegExp(
 const READERS = {
   'drivers/': 'Docker, Serf, ssh, lego and certificate authorities',
   'spec/legacy/': 'older versions',
-  'drivers/': 'Docker, Serf and ssh',
   'connect/legacy/': 'older nodes',
   'spec/yaml/syntax-errors.ts': 'the YAML parser',
   'cluster/rpc/errors.ts': 'OpenSSL',
