@@ -1,16 +1,15 @@
 // Standby copies on request: `volume copy`, and the last copy of `stop`, `down` and `host drain`.
+
 import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
-import { RECOVERY_CAPABILITY } from '../../spec/service/capabilities.ts'
 import type { StandbyView } from '../../views/custody-view.ts'
 import { listVolumes, nameOfHost } from '../../views/diagnosis/custody-notes.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import type { OperationContext } from '../context.ts'
-import { hasCapability } from '../hosts/check-capabilities.ts'
-import { describeUpdates } from '../hosts/refuse-older-hosts.ts'
+import { requireVolumeFeature } from '../legacy/volumes/refuse-old-hosts.ts'
 import type { ProjectOptions } from '../project/find-project.ts'
 import { findHostView, openHostAccess, type VolumeCluster } from './host-access.ts'
 import { locateService } from './locate-service.ts'
@@ -43,10 +42,7 @@ const requestCopy = async (
 ): Promise<void> => {
   const { placement } = cluster
   const host = findHostView(placement, standby.from)
-  if (!hasCapability(host, RECOVERY_CAPABILITY)) {
-    const message = `the Serfnode on ${host.name} is too old to copy on request`
-    throw new CommandError('conflict', message, { hint: describeUpdates([host]) })
-  }
+  requireVolumeFeature('requested-copies', [host])
   if (standby.to === undefined)
     throw new CommandError('conflict', `no host can take a copy: ${standby.error}`)
   const subject = printable(`${listVolumes(standby)} to ${nameOfHost(placement, standby.to)}`)

@@ -3,11 +3,10 @@ import type { VolumeView } from '../../views/volume-view.ts'
 
 /** Tells the cluster that the user agrees to empty volumes in place of these. */
 export const forgetVolumes = async (
-  host: HostClient,
+  client: HostClient,
   isSelected: (volume: VolumeView) => boolean,
 ): Promise<void> => {
-  // An older node keeps no records of volumes.
-  const { volumes = [] } = await host.hosts()
+  const { volumes = [] } = await client.hosts()
   const selected = volumes.filter(isSelected).map(({ host, name }) => ({ host, name }))
-  if (selected.length > 0) await host.post('/v1/volumes/forget', { volumes: selected })
+  if (selected.length > 0) await client.post('/v1/volumes/forget', { volumes: selected })
 }

@@ -10,12 +10,10 @@ import {
 import { findHostNode, requireHost } from '../../connect/nodes/find-host.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import type { VolumeEngine } from '../../runtime/volumes/copies/copy-volumes.ts'
-import { CUSTODY_CAPABILITY } from '../../spec/service/capabilities.ts'
 import type { HostView, PlacementView } from '../../views/placement-view.ts'
 import type { OperationContext } from '../context.ts'
 import { awaitCluster } from '../hosts/await-cluster.ts'
-import { hasCapability } from '../hosts/check-capabilities.ts'
-import { describeUpdates } from '../hosts/refuse-older-hosts.ts'
+import { requireVolumeFeature } from '../legacy/volumes/refuse-old-hosts.ts'
 
 /** This host's node, and what it saw when the command began. */
 export type VolumeCluster = { local: HostClient; placement: PlacementView }
@@ -56,11 +54,7 @@ export const openHostAccess = async (
   if (!node) throw new CommandError('failed', `${host.name} has no node`)
   const connect: HostAccess['connect'] = (signal) => createHostClient(docker, node.Id, signal)
   const request: HostAccess['request'] = async (action, body) => {
-    const outdated = placement.hosts.filter((each) => !hasCapability(each, CUSTODY_CAPABILITY))
-    if (outdated.length > 0) {
-      const message = `the Serfnode on ${outdated.map(({ name }) => name).join(', ')} is too old to move or copy volumes`
-      throw new CommandError('conflict', message, { hint: describeUpdates(outdated) })
-    }
+    requireVolumeFeature('handovers', placement.hosts)
     const { id = '' } = await connect(local.signal).post(`/v1/volumes/${action}`, body)
     return id
   }

@@ -1,10 +1,8 @@
 import { CommandError } from '../../lib/command-error.ts'
-import { RECOVERY_CAPABILITY } from '../../spec/service/capabilities.ts'
 import type { CopyView } from '../../views/custody-view.ts'
 import { isHostReporting } from '../../views/diagnosis/replica-diagnosis.ts'
 import type { StreamingContext } from '../context.ts'
-import { hasCapability } from '../hosts/check-capabilities.ts'
-import { describeUpdates } from '../hosts/refuse-older-hosts.ts'
+import { adaptPromotion, requireChoiceOfCopy } from '../legacy/volumes/promotion-request.ts'
 import type { ProjectOptions } from '../project/find-project.ts'
 import type { Consent } from '../streams/confirm.ts'
 import { type CopyChoice, chooseCopy, describePromotion } from './choose-copy.ts'
@@ -31,7 +29,7 @@ export const promoteCopies = async (
   const cluster = await openVolumeCluster(context)
   const { local, placement } = cluster
   const isNamed = copyName !== undefined
-  if (isNamed) assertUpdated(cluster, placement.self)
+  if (isNamed) requireChoiceOfCopy(findHostView(placement, placement.self))
   const promotions: CheckedPromotion[] = []
   for (const name of services) {
     const { service } = await locateService(name, options, context, cluster)
@@ -57,14 +55,15 @@ export const checkPromotion = async (
   isNamed = false,
 ): Promise<CheckedPromotion> => {
   const { placement } = cluster
-  const { id, from, to, state, volumes } = copy
+  const { id, from, to, volumes } = copy
   // A host that returns while the user reads the question keeps its data.
   const replace =
     isNamed && placement.hosts.some((host) => host.id === from && isHostReporting(host))
-  if (replace || state !== 'standby') assertUpdated(cluster, to)
-  const body = hasCapability(findHostView(placement, to), RECOVERY_CAPABILITY)
-    ? { id, volume: volumes[0], replace }
-    : { id }
+  const body = adaptPromotion(findHostView(placement, to), copy, {
+    id,
+    volume: volumes[0],
+    replace,
+  })
   const access = await openHostAccess(cluster, to)
   await access.request('promote', { ...body, dry_run: true })
   return { copy, start: () => access.request('promote', body) }
@@ -80,20 +79,11 @@ export const startPromotions = async (
   for (const { start } of promotions) {
     const id = await start().catch((cause: unknown) => {
       if (ids.length === 0 || !(cause instanceof CommandError)) throw cause
-      const [done, rest] = [promotions.slice(0, ids.length), promotions.slice(ids.length)]
+      const done = promotions.slice(0, ids.length)
+      const rest = promotions.slice(ids.length)
       throw new CommandError('failed', `promoted ${name(done)}, but not ${name(rest)}`, { cause })
     })
     ids.push(id)
   }
   return ids
-}
-
-const assertUpdated = ({ placement }: VolumeCluster, id: string): void => {
-  const host = findHostView(placement, id)
-  if (hasCapability(host, RECOVERY_CAPABILITY)) return
-  throw new CommandError(
-    'conflict',
-    `the Serfnode on ${host.name} can promote only the current standby copy of a lost host`,
-    { hint: describeUpdates([host]) },
-  )
 }

@@ -2,22 +2,16 @@
 
 import { copyName } from '../../spec/service/volume-copies.ts'
 import type { CopyView, StandbyView } from '../custody-view.ts'
+import { toCopyViews } from '../legacy/standby-copies.ts'
 import type { PlacementView } from '../placement-view.ts'
 import { formatUtc } from '../text/format.ts'
 import { findTakeoverObstacle, nameOfHost, shortVolumeName } from './custody-notes.ts'
 import { isHostReporting } from './replica-diagnosis.ts'
 import type { NextStep } from './steps.ts'
 
-/** The newest comes first. An older node knows only of current standby copies. */
+/** The newest comes first. */
 export const listCopies = ({ custody }: PlacementView): readonly CopyView[] =>
-  custody?.copies ??
-  (custody?.standbys ?? [])
-    .flatMap(({ id, volumes, services, from, to, copy }) =>
-      to && copy
-        ? { id, volumes, services, from, to, state: 'standby' as const, taken: copy.taken }
-        : [],
-    )
-    .reverse()
+  custody?.copies ?? toCopyViews(custody?.standbys)
 
 export const listCopyNames = ({ id, state, volumes }: CopyView): string[] =>
   volumes.map((name) => copyName(name, state === 'superseded' ? state : 'standby', id))

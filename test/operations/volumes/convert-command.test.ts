@@ -6,10 +6,10 @@ import { untilAborted } from '../../../src/lib/time.ts'
 import { assertNoStaleVolumes } from '../../../src/operations/volumes/convert/stale-volumes.ts'
 import { openVolumeCluster } from '../../../src/operations/volumes/host-access.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
-import { CONVERSION_CAPABILITY } from '../../../src/spec/service/capabilities.ts'
 import { serfnode } from '../../cli/harness.ts'
-import { createStockedCluster, currentHost, hostWithout } from '../../cli/stocked-cluster.ts'
+import { createStockedCluster, currentHost } from '../../cli/stocked-cluster.ts'
 import { withData } from '../../policies/custody/simulated-custody.ts'
+import { capabilitiesOf } from '../../support/host-versions.ts'
 
 const composeFile = (mounts: string, rest = '') =>
   `name: shop\nservices: {db: {image: app, env_file: absent.env, volumes: [${mounts}]}}\n${rest}`
@@ -86,7 +86,10 @@ describe('volume convert', () => {
       await refuses('volume convert ./data --yes', reason)
     }
     folder.kind = 'folder'
-    view['hosts'] = [currentHost('h1'), hostWithout('h2', CONVERSION_CAPABILITY)]
+    view['hosts'] = [
+      currentHost('h1'),
+      currentHost('h2', { capabilities: capabilitiesOf('1.1.0') }),
+    ]
     await refuses('volume convert ./data --yes', /the Serfnode on h2 is too old to convert/)
     assert.ok(!posts.includes(COPY))
   })

@@ -1,12 +1,10 @@
 // A host that takes part in an export or an import.
+
 import { randomBytes } from 'node:crypto'
-import { CommandError } from '../../../lib/command-error.ts'
 import { removeWithHelpers } from '../../../runtime/volumes/copies/copy-volumes.ts'
-import { RECOVERY_CAPABILITY } from '../../../spec/service/capabilities.ts'
 import { toTransferId } from '../../../spec/service/volume-copies.ts'
 import type { VolumeSets } from '../../../spec/service/volume-sets.ts'
-import { hasCapability } from '../../hosts/check-capabilities.ts'
-import { describeUpdates } from '../../hosts/refuse-older-hosts.ts'
+import { requireVolumeFeature } from '../../legacy/volumes/refuse-old-hosts.ts'
 import {
   findHostView,
   type HostAccess,
@@ -16,18 +14,8 @@ import {
 
 export const newTransferId = (): string => toTransferId(Date.now(), randomBytes(2).toString('hex'))
 
-export const knowsSets = ({ placement }: VolumeCluster, host: string): boolean =>
-  hasCapability(findHostView(placement, host), RECOVERY_CAPABILITY)
-
-export const assertKnowsSets = (cluster: VolumeCluster, id: string): void => {
-  if (knowsSets(cluster, id)) return
-  const host = findHostView(cluster.placement, id)
-  throw new CommandError(
-    'conflict',
-    `the Serfnode on ${host.name} is too old for archives of a service or project`,
-    { hint: describeUpdates([host]) },
-  )
-}
+export const assertKnowsSets = ({ placement }: VolumeCluster, host: string): void =>
+  requireVolumeFeature('sets', [findHostView(placement, host)])
 
 export const readVolumeSets = async (cluster: VolumeCluster): Promise<VolumeSets> => {
   assertKnowsSets(cluster, cluster.placement.self)
@@ -46,7 +34,7 @@ export const leaseCopies = (access: HostAccess, id: string, ended: AbortSignal):
     .connect(ended)
     .post('/v1/volumes/lease', { id })
     .catch(() => {
-      // It always ends so. An older node has no leases, and relies on `discardCopies`.
+      // The request always ends by an abort. If it fails earlier, `discardCopies` still cleans up.
     })
 
 /** `volume ls` lists what could not be removed. */

@@ -1,7 +1,13 @@
 import type { ApiBody } from '../../../api/schema/components.ts'
 import type { PlacementConstraint } from '../../../spec/service/service-spec.ts'
-import { type HostAccess, openHostAccess, type VolumeCluster } from '../host-access.ts'
-import { knowsSets, newTransferId } from './archive-host.ts'
+import { importOnOldHost } from '../../legacy/volumes/single-import.ts'
+import {
+  findHostView,
+  type HostAccess,
+  openHostAccess,
+  type VolumeCluster,
+} from '../host-access.ts'
+import { newTransferId } from './archive-host.ts'
 import type { RestoredVolume } from './plan-restore.ts'
 
 export type ImportOutcome = ApiBody<'SetImportResult'>
@@ -15,24 +21,22 @@ export type ImportTarget = {
   submit(options?: { dry_run: true }): Promise<ImportOutcome>
 }
 
-/** Rejects if the host refuses. An older node takes only one volume. */
+/** Rejects if the host refuses. */
 export const openImportTarget = async (
   cluster: VolumeCluster,
   host: string,
   volumes: readonly RestoredVolume[],
   constraints?: readonly PlacementConstraint[],
 ): Promise<ImportTarget> => {
-  const [access, id] = [await openHostAccess(cluster, host), newTransferId()]
+  const access = await openHostAccess(cluster, host)
+  const id = newTransferId()
+  const set = volumes.map(({ name, service, anonymous }) => ({ name, service, anonymous }))
   const submit: ImportTarget['submit'] = async (options) => {
-    if (knowsSets(cluster, host))
-      return access.connect(cluster.local.signal).post('/v1/volumes/import-set', {
-        id,
-        volumes: volumes.map(({ name, service, anonymous }) => ({ name, service, anonymous })),
-        constraints,
-        ...options,
-      })
-    await access.request('import', { id, volume: volumes[0]?.name, ...options })
-    return { missing: [], earlier: [] }
+    const request = { id, volumes: set, constraints, ...options }
+    return (
+      (await importOnOldHost(findHostView(cluster.placement, host), access, request)) ??
+      access.connect(cluster.local.signal).post('/v1/volumes/import-set', request)
+    )
   }
   return { id, access, volumes, submit, expected: await submit({ dry_run: true }) }
 }

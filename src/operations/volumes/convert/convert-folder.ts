@@ -1,20 +1,19 @@
 // `serfnode volume convert`. docs/internals/custody.md has the steps.
+
 import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
-import { CONVERSION_CAPABILITY } from '../../../spec/service/capabilities.ts'
 import {
   type FolderConversion,
   folderName,
   isSameFolder,
 } from '../../../spec/service/folder-conversion.ts'
 import type { StreamingContext } from '../../context.ts'
-import { hasCapability } from '../../hosts/check-capabilities.ts'
-import { describeUpdates } from '../../hosts/refuse-older-hosts.ts'
+import { requireVolumeFeature } from '../../legacy/volumes/refuse-old-hosts.ts'
 import { type ProjectOptions, requireProject } from '../../project/find-project.ts'
 import type { Consent } from '../../streams/confirm.ts'
 import { newTransferId } from '../archives/archive-host.ts'
-import { openHostAccess, openVolumeCluster, type VolumeCluster } from '../host-access.ts'
+import { openHostAccess, openVolumeCluster } from '../host-access.ts'
 import { checkFolder } from './check-folder.ts'
 import { describeFileChanges, listChangedMounts } from './file-changes.ts'
 import { checkOuterMounts, nameVolume, resolveFolder } from './project-folder.ts'
@@ -98,7 +97,7 @@ const copyToVolume = async (
   consent: Consent,
   context: StreamingContext,
 ) => {
-  assertHostsCanConvert(cluster)
+  requireVolumeFeature('conversions', cluster.placement.hosts)
   const request = {
     id: newTransferId(),
     project: project.name,
@@ -123,10 +122,3 @@ const copyToVolume = async (
 
 const listServices = ({ mounts }: Pick<FolderConversion, 'mounts'>): string =>
   [...new Set(mounts.map(({ service }) => service))].join(', ')
-
-const assertHostsCanConvert = ({ placement }: VolumeCluster): void => {
-  const outdated = placement.hosts.filter((host) => !hasCapability(host, CONVERSION_CAPABILITY))
-  if (outdated.length === 0) return
-  const message = `the Serfnode on ${outdated.map(({ name }) => name).join(', ')} is too old to convert a folder`
-  throw new CommandError('conflict', message, { hint: describeUpdates(outdated) })
-}

@@ -5,9 +5,9 @@ import { exportArchive } from '../../../../src/operations/volumes/archives/expor
 import { readManifest } from '../../../../src/operations/volumes/archives/set-archive.ts'
 import { createTarReader } from '../../../../src/operations/volumes/archives/tar-reader.ts'
 import { createCopyVolume } from '../../../../src/runtime/volumes/copies/copy-volumes.ts'
-import { RECOVERY_CAPABILITY } from '../../../../src/spec/service/capabilities.ts'
-import { currentHost, hostWithout } from '../../../cli/stocked-cluster.ts'
+import { currentHost } from '../../../cli/stocked-cluster.ts'
 import { printing } from '../../../runtime/stocked-engine.ts'
+import { capabilitiesOf } from '../../../support/host-versions.ts'
 import { ID, openArchiveCluster } from './stocked-archives.ts'
 
 const manifestIn = async (archive: Buffer) =>
@@ -64,7 +64,10 @@ describe('the export of a project or service', () => {
     await refuses('volume export shop -o a.tar', /the copy shop_data.export-\S+ is gone from h2/)
     routes['/v1/volumes/snapshot-set'] = () => Promise.reject(new Error('no space'))
     await refuses('volume export shop -o a.tar', /no space/)
-    view['hosts'] = [currentHost('h1'), hostWithout('h2', RECOVERY_CAPABILITY)]
+    view['hosts'] = [
+      currentHost('h1'),
+      currentHost('h2', { capabilities: capabilitiesOf('1.1.0') }),
+    ]
     await refuses('volume export shop -o a.tar', /the Serfnode on h2 is too old/)
     assert.deepEqual([`${load()}`, copies()], ['earlier', []])
   })

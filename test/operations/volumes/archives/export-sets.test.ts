@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { exportSets } from '../../../../src/operations/volumes/archives/export-sets.ts'
-import { RECOVERY_CAPABILITY } from '../../../../src/spec/service/capabilities.ts'
+import { capabilitiesOf } from '../../../support/host-versions.ts'
 
 const exportWith = (capabilities: string[], volumes: object[] = []) => {
   const placement = {
@@ -17,12 +17,12 @@ test('the export of a service names a host that is too old for it', () =>
   assert.rejects(exportWith([]), /the Serfnode on h1 is too old/))
 
 test('a service without a volume gives no archive', () =>
-  assert.rejects(exportWith([RECOVERY_CAPABILITY]), /no volume to export/))
+  assert.rejects(exportWith(capabilitiesOf('current')), /no volume to export/))
 
 test('a volume that went with a removed host fails the export', () => {
   const volume = { name: 'shop_data', host: 'h2', state: 'lost', project: 'shop', service: 'db' }
   return assert.rejects(
-    exportWith([RECOVERY_CAPABILITY], [volume]),
+    exportWith(capabilitiesOf('current'), [volume]),
     /shop_data is gone from a removed host/,
   )
 })

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import { describe, type TestContext, test } from 'node:test'
 import { importArchive } from '../../../../src/operations/volumes/archives/import-archive.ts'
 import { originalLabels } from '../../../../src/runtime/volumes/copies/copy-volumes.ts'
-import { RECOVERY_CAPABILITY } from '../../../../src/spec/service/capabilities.ts'
-import { currentHost, hostWithout } from '../../../cli/stocked-cluster.ts'
+import { currentHost } from '../../../cli/stocked-cluster.ts'
+import { capabilitiesOf } from '../../../support/host-versions.ts'
 import { manifestOf, named, setOf } from './manifests.ts'
 import { archiveOf, ID, openArchiveCluster, tarOf } from './stocked-archives.ts'
 
@@ -115,7 +115,10 @@ describe('the import of a project', () => {
     await refuses('volume import web a.tar --on h2', /h2 is drained\n$/)
     await succeed('volume import web a.tar')
     refuseIf(() => false)
-    view['hosts'] = [currentHost('h1'), hostWithout('h2', RECOVERY_CAPABILITY)]
+    view['hosts'] = [
+      currentHost('h1'),
+      currentHost('h2', { capabilities: capabilitiesOf('1.1.0') }),
+    ]
     await succeed('volume import web a.tar')
     assert.deepEqual(submitted(), ['h1', 'h1'])
   })
@@ -195,7 +198,7 @@ volumes: {data: {labels: {a: b}}, ext: {external: true}}`,
   test('works with a host that knows no sets', async (t) => {
     const { stock, succeed, view, posts } = await withVolumeArchive(t)
     await stock('h1', 'shop/db', 'shop_data')
-    view['hosts'] = [hostWithout('h1', RECOVERY_CAPABILITY)]
+    view['hosts'] = [currentHost('h1', { capabilities: capabilitiesOf('1.1.0') })]
     await succeed('volume import shop_data a.tar --yes')
     assert.equal(posts.at(-1), 'h1 /v1/volumes/import')
   })

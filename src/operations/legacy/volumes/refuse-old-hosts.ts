@@ -1,0 +1,27 @@
+// Up to 1.1.0, for running hosts. The commands for volumes that such a host has no route for.
+import { CommandError } from '../../../lib/command-error.ts'
+import { isOlderThan } from '../../../spec/versions/is-older-than.ts'
+import type { HostView } from '../../../views/placement-view.ts'
+import { describeUpdates } from '../../hosts/refuse-older-hosts.ts'
+
+/** Each `since` is the first version that can, and each `purpose` follows "too old". */
+const FEATURES = {
+  handovers: { since: '1.1.0', purpose: 'to move or copy volumes' },
+  'requested-copies': { since: '1.9.4', purpose: 'to copy on request' },
+  sets: { since: '1.9.4', purpose: 'for archives of a service or project' },
+  conversions: { since: '1.9.4', purpose: 'to convert a folder' },
+} as const
+
+/** Throws CommandError `conflict` if one of the hosts is too old. */
+export const requireVolumeFeature = (
+  feature: keyof typeof FEATURES,
+  hosts: readonly HostView[],
+): void => {
+  const { since, purpose } = FEATURES[feature]
+  const older = hosts.filter((host) => isOlderThan(host, since))
+  if (older.length === 0) return
+  const names = older.map(({ name }) => name).join(', ')
+  throw new CommandError('conflict', `the Serfnode on ${names} is too old ${purpose}`, {
+    hint: describeUpdates(older),
+  })
+}
