@@ -2,7 +2,7 @@
 
 import type { Table } from '../cluster/store/table.ts'
 import type { ServiceSpec } from '../spec/service/service-spec.ts'
-import { withStandbyInEarlierVersions } from './custody/protection.ts'
+import { withStandbyInEarlierVersions } from './legacy/custody/standby-in-rollbacks.ts'
 import { putRecord, updateRecord } from './records/define-record.ts'
 import { autoscaleCodec, scheduleCodec, serviceCodec } from './records/kinds.ts'
 import { readVersionVector } from './records/state-reader.ts'

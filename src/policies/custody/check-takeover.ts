@@ -1,11 +1,7 @@
 // Whether services would run on a copy that this host has. Pure. A promotion asks this before it
 // commits, and the host publishes the answer while nothing is lost yet.
 
-import {
-  findOutdatedHost,
-  findStandbyPolicy,
-  listSpecs,
-} from '../../scheduler/custody/data-unit.ts'
+import { findStandbyPolicy, listSpecs } from '../../scheduler/custody/data-unit.ts'
 import type { StoredCopy } from '../../scheduler/custody/stored-copies.ts'
 import { isDrained } from '../../scheduler/filters.ts'
 import { adviseOnEngine, isDegraded } from '../../scheduler/health/host-health.ts'
@@ -38,7 +34,7 @@ const fittingHost: TakeoverRule = (view, { services, from, to }) => {
   const isGlobal = listSpecs(state, services).some(({ placement }) => placement.is_global)
   if (isDegraded(state, to))
     return `${name} is degraded; ${adviseOnEngine(state.hosts.get(to)?.overload)}`
-  if (from === to && !isGlobal && !findOutdatedHost(state)) return undefined
+  if (from === to && !isGlobal) return checkMovable(state, [])
   if (isDrained(state, to)) return `${name} is drained; to end that: serfnode host undrain ${name}`
   const unfit = checkTarget(view, services, from, to)
   return unfit

@@ -1,6 +1,6 @@
 // Whether services could run with their data on another host. Pure.
 
-import { findOutdatedHost, listSpecs } from '../../scheduler/custody/data-unit.ts'
+import { listSpecs } from '../../scheduler/custody/data-unit.ts'
 import { describeAbsence } from '../../scheduler/departed-hosts.ts'
 import { checkConstraints, isDrained } from '../../scheduler/filters.ts'
 import { checkUnitCapacity } from '../../scheduler/groups/place-group.ts'
@@ -10,15 +10,15 @@ import { type ClusterState, hostName } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import { type Folder, listBinds, toConvertCommand } from '../../spec/service/folder-conversion.ts'
 import { hostBoundResources, type ServiceSpec } from '../../spec/service/service-spec.ts'
+import { checkHandoverSupport } from '../legacy/custody/refuse-old-hosts.ts'
 
-/** Why these services cannot leave their host, with the next step. */
+/** Why no volume can be handed over, or these services cannot leave their host, with the next step. */
 export const checkMovable = (
   state: ClusterState,
   services: readonly string[],
 ): string | undefined => {
-  const outdated = findOutdatedHost(state)
-  if (outdated)
-    return `the Serfnode on ${outdated} is too old to move volumes; update it with serfnode upgrade`
+  const unsupported = checkHandoverSupport(state)
+  if (unsupported) return unsupported
   for (const [index, spec] of listSpecs(state, services).entries()) {
     const { placement } = spec
     if (placement.is_global)

@@ -1,24 +1,18 @@
 // The protection that this host is committed to for its volumes. A stricter one applies at once, and a
 // weaker one when the hosts that might act on the old one have heard of it. Pure.
-import { findStandbyPolicy, hostSupports, listUsers } from '../../scheduler/custody/data-unit.ts'
+
+import { findStandbyPolicy, listUsers } from '../../scheduler/custody/data-unit.ts'
 import { findHolder } from '../../scheduler/custody/handovers.ts'
-import { hasHeardFrom } from '../../scheduler/custody/holds.ts'
-import {
-  compareProtection,
-  protectionLevel,
-  usesProtectionRecords,
-} from '../../scheduler/custody/protection.ts'
+import { compareProtection, protectionLevel } from '../../scheduler/custody/protection.ts'
 import {
   type Commitment,
   type DataVolume,
   type HostCustody,
   volumeNames,
 } from '../../scheduler/custody/records.ts'
+import { usesProtectionRecords } from '../../scheduler/legacy/custody/spec-protection.ts'
 import { type ClusterView, isSyncing } from '../../scheduler/view.ts'
-import { RECOVERY_CAPABILITY } from '../../spec/service/capabilities.ts'
-
-/** An older host confirms nothing. By this time it has the records, or is seen to be away. */
-const OLD_HOST_DELAY_MS = 30_000
+import { presumeHeardOf } from '../legacy/custody/unconfirmed-protection.ts'
 
 export const planCommitments = (
   view: ClusterView,
@@ -68,21 +62,16 @@ const listCopyHosts = (
 const hasHeardOf = (
   view: ClusterView,
   hostId: string,
-  { volume, at }: { volume: DataVolume; at: number },
+  change: { volume: DataVolume; at: number },
   clock: number,
 ): boolean => {
   const { self, state, liveness } = view
   if ((liveness.get(hostId) ?? 'left') === 'left') return true
-  if (hostSupports(state, hostId, RECOVERY_CAPABILITY))
-    return (state.custody.hosts.get(hostId)?.seen[self]?.relaxedAt ?? 0) >= at
-  return (
-    liveness.get(hostId) === 'up' &&
-    clock >= at + OLD_HOST_DELAY_MS &&
-    hasHeardFrom(view, self, { to: hostId, volumes: [volume] })
-  )
+  const confirmedAt = state.custody.hosts.get(hostId)?.seen[self]?.relaxedAt ?? 0
+  return presumeHeardOf(view, hostId, change, clock) ?? confirmedAt >= change.at
 }
 
-/** The volumes whose record of protection must go: they are deleted, or an older host ignores it. */
+/** The volumes whose record of protection must go: they are deleted, or a host would ignore it. */
 export const listObsoleteProtections = (view: ClusterView): string[] => {
   const { state } = view
   const isInUse = (name: string): boolean =>

@@ -1,18 +1,13 @@
 // When a copy on this host takes over by itself. Pure.
 
 import { findActivity } from '../../scheduler/custody/activity.ts'
-import {
-  findMainService,
-  findStandbyPolicy,
-  hostSupports,
-  listUsers,
-} from '../../scheduler/custody/data-unit.ts'
+import { findMainService, findStandbyPolicy, listUsers } from '../../scheduler/custody/data-unit.ts'
 import { listCommitments } from '../../scheduler/custody/protection.ts'
 import type { HostedSeries } from '../../scheduler/custody/standby-series.ts'
+import { recordsProtection } from '../../scheduler/legacy/custody/spec-protection.ts'
 import { isDown, quorumMargin } from '../../scheduler/liveness.ts'
 import { hostName } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
-import { RECOVERY_CAPABILITY } from '../../spec/service/capabilities.ts'
 import { withoutHost } from './check-takeover.ts'
 
 /** What this host has seen of another that is away. */
@@ -60,7 +55,8 @@ export const findFailoverObstacle = (
   series: HostedSeries,
   lostAt: number,
 ): string | undefined => {
-  const [{ state, liveness }, { from, copy, volumes }] = [view, series]
+  const { state, liveness } = view
+  const { from, copy, volumes } = series
   const failover = findStandbyPolicy(state, volumes)?.failover
   if (!failover || !copy) return undefined
   const name = hostName(state, from)
@@ -84,7 +80,7 @@ const findExemption = (view: ClusterView, { from, copy, volumes }: HostedSeries)
   if (isStopped || lastStopAt > (copy?.takenAt ?? 0))
     return 'a service that was stopped does not fail over'
   const hasAgreed =
-    !hostSupports(view.state, from, RECOVERY_CAPABILITY) ||
+    !recordsProtection(view.state, from) ||
     listCommitments(view.state, from, volumes).some(
       ({ standby, relaxing }) => standby.failover && !relaxing,
     )

@@ -2,13 +2,13 @@
 // belong together, so all those of a project go to one host. Pure.
 
 import { projectOfKey, replicaService } from '../../lib/replica-key.ts'
-import { hostSupports, listUsers } from '../../scheduler/custody/data-unit.ts'
+import { listUsers } from '../../scheduler/custody/data-unit.ts'
 import { findHolder, findOpenHandover } from '../../scheduler/custody/handovers.ts'
 import type { DataVolume } from '../../scheduler/custody/records.ts'
 import { isDrained } from '../../scheduler/filters.ts'
 import { type ClusterState, hostName, type VolumeRecord } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
-import { RECOVERY_CAPABILITY } from '../../spec/service/capabilities.ts'
+import { checkUnusedMoveSupport } from '../legacy/custody/refuse-old-hosts.ts'
 import { chooseTarget } from './check-target.ts'
 
 const isCurrent = (state: ClusterState, { name, host }: VolumeRecord): boolean =>
@@ -62,14 +62,6 @@ export const planUnusedMove = (
     : { volumes: own, obstacle: own.map((volume) => checkNamesake(view, volume)).join(', ') }
 }
 
-/** Follows the name of `to`. An older host would not mount an anonymous volume that came without its service. */
-const checkUnusedTarget = (state: ClusterState, to: string): string | undefined => {
-  if (isDrained(state, to)) return 'is drained'
-  return hostSupports(state, to, RECOVERY_CAPABILITY)
-    ? undefined
-    : 'has a Serfnode that is too old for the volumes of a project that is down'
-}
-
 /** Where this host has last sent volumes of the project, which a service may mount beside the unused ones. */
 const findProjectTarget = ({ self, state }: ClusterView, serviceKey: string) =>
   state.custody.hosts
@@ -86,7 +78,9 @@ export const chooseUnusedTarget = (
   candidates: readonly string[],
 ): ReturnType<typeof chooseTarget> => {
   const chooseAmong = (ids: readonly string[]) =>
-    chooseTarget(view, [], ids, (id) => checkUnusedTarget(view.state, id))
+    chooseTarget(view, [], ids, (id) =>
+      isDrained(view.state, id) ? 'is drained' : checkUnusedMoveSupport(view.state, id),
+    )
   const preferred = chooseAmong(
     candidates.filter((id) => id === findProjectTarget(view, serviceKey)),
   )

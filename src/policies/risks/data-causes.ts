@@ -1,12 +1,10 @@
 // Why no standby copy would take over a unit with data by itself.
-import {
-  findOutdatedHost,
-  findStandbyPolicy,
-  listSpecs,
-} from '../../scheduler/custody/data-unit.ts'
+
+import { findStandbyPolicy, listSpecs } from '../../scheduler/custody/data-unit.ts'
 import { listCurrentSeries } from '../../scheduler/custody/standby-series.ts'
 import { listStoredCopies } from '../../scheduler/custody/stored-copies.ts'
 import { listLoggedRuns } from '../../scheduler/jobs/scheduled-runs.ts'
+import { findOutdatedHost } from '../../scheduler/legacy/custody/outdated-host.ts'
 import { quorumMargin } from '../../scheduler/liveness.ts'
 import type { ClusterState } from '../../scheduler/state.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'

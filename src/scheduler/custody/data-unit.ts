@@ -1,10 +1,9 @@
 // The services and volumes that can only move together.
-import { projectOfKey } from '../../lib/replica-key.ts'
-import { CUSTODY_CAPABILITY } from '../../spec/service/capabilities.ts'
+
 import { isJob, type ServiceSpec } from '../../spec/service/service-spec.ts'
 import type { StandbyPolicy } from '../../spec/service/standby.ts'
-import { advertisedCapabilities } from '../../spec/versions/capabilities.ts'
 import { findGroups } from '../groups/namespace-groups.ts'
+import { findSpecProtection } from '../legacy/custody/spec-protection.ts'
 import type { ClusterState } from '../state.ts'
 import { findHolder, findOpenHandover } from './handovers.ts'
 import type { DataVolume, Protection } from './records.ts'
@@ -14,7 +13,8 @@ export const listLinkedServices = (
   state: ClusterState,
   serviceKeys: readonly string[],
 ): string[] => {
-  const [linked, groups] = [new Set(serviceKeys), findGroups(state)]
+  const linked = new Set(serviceKeys)
+  const groups = findGroups(state)
   for (const serviceKey of linked) {
     const volumes = state.services.get(serviceKey)?.spec.placement.volumes ?? []
     for (const other of listDirectUsers(
@@ -59,12 +59,9 @@ export const listSpecs = (
 export const listLinkedVolumes = (state: ClusterState, volumes: readonly DataVolume[]): string[] =>
   listSpecs(state, listUsers(state, volumes)).flatMap(({ placement }) => placement.volumes)
 
-/** A volume that was last deployed beside an older host has no record, and gets that of its services. */
 export const findProtection = (state: ClusterState, name: string): Protection | undefined =>
   state.custody.protections.get(name) ??
-  listDirectUsers(state, [{ name }])
-    .map((key) => ({ project: projectOfKey(key), standby: state.services.get(key)?.spec.standby }))
-    .find(({ standby }) => standby)
+  findSpecProtection(state, listDirectUsers(state, [{ name }]))
 
 /** That of the set to which the volumes belong. Undefined while no deployed service uses them. */
 export const findStandbyPolicy = (
@@ -103,12 +100,3 @@ export const listVolumesOn = (
     )
     .sort((a, b) => (a.name < b.name ? -1 : 1))
 }
-
-export const hostSupports = ({ hosts }: ClusterState, id: string, capability: string): boolean =>
-  advertisedCapabilities(hosts.get(id)?.engineLabels ?? {}).includes(capability)
-
-/** An older host would start a service on data that has been handed over. */
-export const findOutdatedHost = ({ hosts }: ClusterState): string | undefined =>
-  [...hosts.values()].find(
-    ({ engineLabels }) => !advertisedCapabilities(engineLabels).includes(CUSTODY_CAPABILITY),
-  )?.name

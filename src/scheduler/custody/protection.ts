@@ -1,18 +1,15 @@
 // The `standby` of each volume. Only `up` changes it, and the host of the data gives up none of its
 // precautions before the host of the copy has heard of that.
+
 import type { Table } from '../../cluster/store/table.ts'
-import { RECOVERY_CAPABILITY } from '../../spec/service/capabilities.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import type { StandbyPolicy } from '../../spec/service/standby.ts'
+import { usesProtectionRecords } from '../legacy/custody/spec-protection.ts'
 import { updateRecord } from '../records/define-record.ts'
 import { protectionCodec } from '../records/kinds.ts'
-import type { ClusterState, DesiredService } from '../state.ts'
-import { findProtection, findStandbyPolicy, hostSupports, listLinkedVolumes } from './data-unit.ts'
+import type { ClusterState } from '../state.ts'
+import { findProtection, findStandbyPolicy, listLinkedVolumes } from './data-unit.ts'
 import type { DataVolume, Protection } from './records.ts'
-
-/** An older host reads and writes the `standby` of services, so all go by that while there is one. */
-export const usesProtectionRecords = (state: ClusterState): boolean =>
-  [...state.hosts.keys()].every((id) => hostSupports(state, id, RECOVERY_CAPABILITY))
 
 /** By volume: what an `up` with these services sets. A project cannot unprotect the volume of another. */
 const planProtection = (
@@ -20,6 +17,7 @@ const planProtection = (
   project: string,
   specs: readonly ServiceSpec[],
 ): Map<string, Protection> => {
+  if (!usesProtectionRecords(state)) return new Map()
   const isOwn = (name: string): boolean => findProtection(state, name)?.project === project
   const mounted = specs.flatMap(({ placement }) => placement.volumes)
   const planned = new Map<string, Protection>(
@@ -44,7 +42,6 @@ export const withProtection = (
   project: string,
   specs: readonly ServiceSpec[],
 ): ClusterState => {
-  if (!usesProtectionRecords(state)) return state
   const protections = new Map([
     ...state.custody.protections,
     ...planProtection(state, project, specs),
@@ -58,29 +55,16 @@ export const recordProtection = (
   project: string,
   specs: readonly ServiceSpec[],
 ): void => {
-  if (!usesProtectionRecords(state)) return
   for (const [name, protection] of planProtection(state, project, specs))
     updateRecord(table, protectionCodec, name, protection)
 }
 
-/** For a rollback. Older hosts, and volumes without a record, go by the spec. */
+/** The `target` of a rollback, which leaves the protection of its volumes as it is. */
 export const withStandbyOf = (current: ServiceSpec, target: ServiceSpec): ServiceSpec => {
   const { standby: _, ...spec } = target
   const { standby, placement } = current
   const sharesVolume = placement.volumes.some((name) => spec.placement.volumes.includes(name))
   return sharesVolume ? { ...spec, ...(standby && { standby }) } : target
-}
-
-/** An older host rolls back to the stored versions as they are, so they get the new `standby` too. */
-export const withStandbyInEarlierVersions = (service: DesiredService): DesiredService => {
-  const { spec, rollbackTarget, lastStable } = service
-  return {
-    ...service,
-    ...(rollbackTarget && { rollbackTarget: withStandbyOf(spec, rollbackTarget) }),
-    ...(lastStable && {
-      lastStable: { ...lastStable, spec: withStandbyOf(spec, lastStable.spec) },
-    }),
-  }
 }
 
 /** The number of ways in which another host may take over: by `promote`, and by itself. */

@@ -5,6 +5,7 @@ import { findStandbyPolicy } from '../../../src/scheduler/custody/data-unit.ts'
 import { deleteServices } from '../../../src/scheduler/desired-state.ts'
 import type { ServiceSpec } from '../../../src/spec/service/service-spec.ts'
 import { toCustodyView } from '../../../src/views/custody-view.ts'
+import { engineLabelsOf, type HostVersion } from '../../support/host-versions.ts'
 import {
   type CustodySimulation,
   FAILOVER,
@@ -29,9 +30,8 @@ const up = async (
   await sim.run(5_000)
 }
 
-const makeOlder = async (sim: CustodySimulation, id: string): Promise<void> => {
-  const { 'io.serfnode.capability.recovery': _, ...engineLabels } = sim.host(id).engineLabels
-  Object.assign(sim.host(id), { engineLabels, wakeAt: 0 })
+const makeOlder = async (sim: CustodySimulation, id: string, version: HostVersion = '1.1.0') => {
+  Object.assign(sim.host(id), { engineLabels: engineLabelsOf(version), wakeAt: 0 })
   await sim.run(2_000)
 }
 
@@ -148,6 +148,34 @@ describe('the protection of a volume', () => {
       `volume data now has ${failover}; before: ${copy}, without failover`,
       `volume data now has no standby copy; before: ${failover}`,
     ])
+  })
+})
+
+describe('while a cluster of 1.5.0 is being upgraded', () => {
+  test('a volume keeps a protection that no deployed service names', async () => {
+    const sim = await simulateCustody({ db: copied })
+    await takeDown(sim)
+    await up(sim, { reader: plain }, 'reports')
+    await makeOlder(sim, 'h3', '1.5.0')
+    await makeOlder(sim, 'h3', 'current')
+    assert.deepEqual(policyOf(sim), copied.standby)
+  })
+
+  test('no copy takes over from a host that has not heard of failover', async () => {
+    const sim = await simulateCustody({ db: copied })
+    await makeOlder(sim, 'h1', '1.5.0')
+    sim.inject('partition', 'h1')
+    sim.up('h2', { db: failing })
+    await sim.run(FAILOVER.after + 20_000)
+    assert.deepEqual(sim.having(), ['h1'])
+  })
+
+  test('the copy of a lost host still takes over', async () => {
+    const sim = await simulateCustody({ db: failing })
+    await makeOlder(sim, 'h1', '1.5.0')
+    await makeOlder(sim, 'h3', '1.5.0')
+    sim.host('h1').kill()
+    await sim.servesOn('h2', 150_000)
   })
 })
 

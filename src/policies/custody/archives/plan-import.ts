@@ -1,11 +1,6 @@
 // Whether the data of an archive may take the names of volumes on this host, and by which handover. Pure.
 
-import {
-  findOutdatedHost,
-  listSpecs,
-  listUsers,
-  listVolumesOn,
-} from '../../../scheduler/custody/data-unit.ts'
+import { listSpecs, listUsers, listVolumesOn } from '../../../scheduler/custody/data-unit.ts'
 import { currentGeneration } from '../../../scheduler/custody/handovers.ts'
 import {
   type DataVolume,
@@ -138,7 +133,7 @@ const checkHost = (
   if (isRemovedHost(state, self)) return REMOVED_HOST_MESSAGE
   const isGlobal = listSpecs(state, services).some(({ placement }) => placement.is_global)
   const isMove = (holder ?? self) !== self
-  const immovable = (isMove || isGlobal || findOutdatedHost(state)) && checkMovable(state, services)
+  const immovable = checkMovable(state, isMove || isGlobal ? services : [])
   if (immovable) return immovable
   if (holder === self) return undefined
   if (holder && services.length > 0 && view.liveness.get(holder) === 'unattended')

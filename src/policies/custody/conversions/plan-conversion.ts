@@ -1,14 +1,13 @@
 // Finds the deployed folder that a user means, and whether it can become a volume. Pure.
 
 import { projectOfKey, splitServiceKey, toReplicaKey } from '../../../lib/replica-key.ts'
-import { hostSupports, listUsers } from '../../../scheduler/custody/data-unit.ts'
+import { listUsers } from '../../../scheduler/custody/data-unit.ts'
 import { locateData } from '../../../scheduler/data-locality.ts'
 import { SchedulerError } from '../../../scheduler/desired-state.ts'
 import { checkConstraints } from '../../../scheduler/filters.ts'
 import { type ClusterState, hostName, volumeKey } from '../../../scheduler/state.ts'
 import type { ClusterView } from '../../../scheduler/view.ts'
 import { isSystemPath } from '../../../spec/container/mount-path.ts'
-import { CONVERSION_CAPABILITY } from '../../../spec/service/capabilities.ts'
 import {
   awaitsUp,
   type ConversionRequest,
@@ -23,6 +22,7 @@ import {
   toConvertCommand,
 } from '../../../spec/service/folder-conversion.ts'
 import { isOneOffSpec } from '../../../spec/service/service-spec.ts'
+import { checkConversionSupport } from '../../legacy/custody/refuse-old-hosts.ts'
 
 /** Throws SchedulerError. */
 export const planConversion = (
@@ -43,7 +43,8 @@ export const planConversion = (
   // Services that wait for the volume do not start for a second copy.
   const phase = earlier ? 'stopping' : 'copying'
   const plan: FolderConversion = { ...request, ...folder, phase, switched: [] }
-  const obstacle = checkHosts(state) ?? checkOtherProjects(view, plan) ?? checkName(state, plan)
+  const obstacle =
+    checkConversionSupport(state) ?? checkOtherProjects(view, plan) ?? checkName(state, plan)
   if (obstacle) throw refusal(plan, obstacle)
   return plan
 }
@@ -107,14 +108,6 @@ const listHosts = (view: ClusterView, serviceKey: string): string[] => {
     (id) => !checkConstraints(service, id, view.state),
   )
   return locateData(slot, view).at(-1) ?? (fitting.length > 0 ? fitting : [service.home])
-}
-
-/** An older host would accept an `up` with the folder. */
-const checkHosts = (state: ClusterState): string | undefined => {
-  const old = [...state.hosts.keys()].find((id) => !hostSupports(state, id, CONVERSION_CAPABILITY))
-  return (
-    old && `the Serfnode on ${hostName(state, old)} is too old; update it with serfnode upgrade`
-  )
 }
 
 const checkOtherProjects = (view: ClusterView, { project, source, host }: FolderConversion) => {
