@@ -6,7 +6,6 @@ import type { ProbeResults, ProbeState } from '../cluster/rpc/prober.ts'
 import type { Docker } from '../drivers/docker/client.ts'
 import { parseReplicaId, replicaKey } from '../lib/replica-key.ts'
 import { VERSION } from '../lib/version.ts'
-import type { ProjectPorts } from '../runtime/legacy/network/port-publisher.ts'
 import type { ObservedContainer } from '../runtime/observed-container.ts'
 import type { ReplicaReport } from '../runtime/replicas/replica-report.ts'
 import { PORT_PUBLISHER } from '../runtime/replicas/rollout.ts'
@@ -47,13 +46,6 @@ export const readStaticFacts = async (
     },
   }
 }
-
-export const toPortStatuses = (ports: ReadonlyMap<string, ProjectPorts>): HostFacts['ports'] =>
-  Object.fromEntries(
-    [...ports].flatMap(([project, { of, isOpen, trouble }]) =>
-      isOpen || trouble ? [[project, { configHash: of, ...(trouble && { error: trouble }) }]] : [],
-    ),
-  )
 
 export const toSavedReports = (record: HostRecord | undefined): Map<string, ReplicaReport> =>
   new Map(

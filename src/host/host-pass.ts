@@ -17,9 +17,10 @@ import type { HealthAssessment } from './assess-health.ts'
 import type { HostClock } from './environment.ts'
 import type { HostAnchors } from './host-anchors.ts'
 import type { GossipedMember, ReachResults } from './host-facts.ts'
-import { observeMembers, toPortStatuses, toReachFacts } from './host-facts.ts'
+import { observeMembers, toReachFacts } from './host-facts.ts'
 import type { HostState } from './host-state.ts'
 import type { HostLegacy } from './legacy/legacy-network.ts'
+import { toPortStatuses } from './legacy/legacy-network.ts'
 import type { HostNetwork } from './network/host-network.ts'
 import type { HostPorts } from './network/host-ports.ts'
 import { bindNodeImage } from './node-image.ts'
@@ -103,7 +104,7 @@ export const createHostPass = (state: HostState, parts: HostPassParts) => {
 
   const publish = (view: ClusterView): void => {
     const legacyPorts = legacy.observePorts(desired, state.observed)
-    const services = toServiceViews(view, legacyPorts, network.ports.statuses())
+    const services = toServiceViews(view, network.ports.statuses(), legacyPorts)
     const syncProblem = parts.syncProblem()
     parts.onView(view, syncProblem ? failUnfinishedServices(services, syncProblem) : services)
   }

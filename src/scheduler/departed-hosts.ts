@@ -1,7 +1,3 @@
-// A host is gone for good once it has run `serfnode leave`, or `serfnode host rm` has removed it.
-// Its absence is then no failure.
-import { REMOVAL_CAPABILITY } from '../spec/service/capabilities.ts'
-import { advertisedCapabilities } from '../spec/versions/capabilities.ts'
 import type { ClusterState } from './state.ts'
 
 type HostRecords = Pick<ClusterState, 'hosts' | 'hostSpecs'>
@@ -18,13 +14,6 @@ export const hasAnnouncedLeave = ({ hosts, hostSpecs }: HostRecords, id: string)
 /** What to say of a host that is not up, after its name. */
 export const describeAbsence = (state: HostRecords, id: string): string =>
   hasAnnouncedLeave(state, id) ? 'has left' : 'is unreachable'
-
-/** An older host would go on counting the one that left, and so disagree about the majority. */
-export const isLeaveAgreed = (state: HostRecords, id: string): boolean =>
-  hasAnnouncedLeave(state, id) &&
-  [...state.hosts.values()].every(({ engineLabels }) =>
-    advertisedCapabilities(engineLabels).includes(REMOVAL_CAPABILITY),
-  )
 
 /** Whether any host has left or was removed. */
 export const hasDepartures = ({ hostSpecs }: HostRecords): boolean =>

@@ -1,8 +1,6 @@
 // A host that `serfnode host rm` has removed stays out. Its id never returns: a machine that is added
 // again gets a new one.
 import { stableHash } from '../lib/hash.ts'
-import { REMOVAL_CAPABILITY } from '../spec/service/capabilities.ts'
-import { advertisedCapabilities } from '../spec/versions/capabilities.ts'
 import type { ObservedMember } from './liveness.ts'
 import type { ClusterState } from './state.ts'
 
@@ -21,13 +19,6 @@ export const isRemovedMember = (
   host === undefined
     ? [...state.hostSpecs.values()].some(({ removed }) => removed?.member === id)
     : isRemovedHost(state, host)
-
-/** An older host would let the removed one back in, and the two releases would then schedule differently. */
-export const canShutOut = ({ hosts }: ClusterState, id: string): boolean =>
-  [...hosts].every(
-    ([other, { engineLabels }]) =>
-      other === id || advertisedCapabilities(engineLabels).includes(REMOVAL_CAPABILITY),
-  )
 
 /** What a removed host schedules from. Its projects stay known, so their replicas are removed. */
 export const withoutCluster = ({ projects, hostSpecs }: ClusterState): ClusterState => ({

@@ -5,7 +5,6 @@ import { randomBytes } from 'node:crypto'
 import type { Table } from '../cluster/store/table.ts'
 import { stableHash } from '../lib/hash.ts'
 import { loadSettings } from '../spec/node-file/load-settings.ts'
-import { ADDRESS_CAPABILITY, SETTINGS_CAPABILITY } from '../spec/service/capabilities.ts'
 import { portsOnEveryHost } from '../spec/service/host-ports.ts'
 import { CONSUL_DNS_PORT } from '../spec/settings/api-ports.ts'
 import { isApiToken } from '../spec/settings/api-settings.ts'
@@ -20,9 +19,9 @@ import {
   settingVariable,
   toEnvironment,
 } from '../spec/settings/host-settings.ts'
-import { advertisedCapabilities } from '../spec/versions/capabilities.ts'
 import { ConfigError } from '../spec/yaml/config-error.ts'
 import { SchedulerError } from './desired-state.ts'
+import { appliesSettings } from './legacy/host-duties.ts'
 import { isDown } from './liveness.ts'
 import { getRecord, updateRecord } from './records/define-record.ts'
 import { settingCodec } from './records/kinds.ts'
@@ -117,11 +116,10 @@ export const toSettingsStatuses = (
 ): HostSettingsStatus[] =>
   [...state.hosts]
     .filter(([id]) => liveness.get(id) !== 'left')
-    .map(([id, { name, engineLabels, appliedSettings }]): HostSettingsStatus => {
+    .map(([id, host]): HostSettingsStatus => {
+      const { name, appliedSettings } = host
       const status = { name, problems: [] }
-      const needed = settings.cluster_bind ? ADDRESS_CAPABILITY : SETTINGS_CAPABILITY
-      if (!advertisedCapabilities(engineLabels).includes(needed))
-        return { ...status, state: 'too-old' }
+      if (!appliesSettings(host, settings)) return { ...status, state: 'too-old' }
       if (appliedSettings?.hash === settingsHash(settings))
         return { name, state: 'applied', problems: appliedSettings?.problems ?? [] }
       return { ...status, state: isDown(liveness.get(id)) ? 'unreachable' : 'pending' }

@@ -1,14 +1,12 @@
 // A replica that has lost its host is down until it starts elsewhere, and the lost host may have been
 // the only source of its image. Any other replica can wait for a fetch, and is spread as usual.
 
-import { IMAGE_LOCALITY_CAPABILITY } from '../spec/service/capabilities.ts'
 import { specImages } from '../spec/service/image-identity.ts'
 import { isFetchOf, specCopies } from '../spec/service/mounted-paths.ts'
-import { advertisedCapabilities } from '../spec/versions/capabilities.ts'
 import { isDegraded } from './health/host-health.ts'
+import { allHostsPreferImages } from './legacy/agreed-rules.ts'
 import { isDown } from './liveness.ts'
 import type { Slot } from './slots.ts'
-import type { ClusterState } from './state.ts'
 import type { ClusterView } from './view.ts'
 
 type LocalityView = Pick<ClusterView, 'state' | 'liveness'>
@@ -34,9 +32,3 @@ export const delaysFailover = (
 
 const hasLostHost = ({ claimants }: Slot, { state, liveness }: LocalityView): boolean =>
   claimants.some(({ host }) => isDown(liveness.get(host)) || isDegraded(state, host))
-
-/** An older host would choose another one, and the two would each wait for the other's claim. */
-const allHostsPreferImages = ({ hosts }: ClusterState): boolean =>
-  [...hosts.values()].every(({ engineLabels }) =>
-    advertisedCapabilities(engineLabels).includes(IMAGE_LOCALITY_CAPABILITY),
-  )

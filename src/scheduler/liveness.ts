@@ -2,7 +2,8 @@
 // restarted node from moving replicas. Except for `unixMs`, times are milliseconds of a monotonic clock.
 
 import { remainingUpgradeMs } from '../spec/versions/upgrade-grace.ts'
-import { hasDepartures, isLeaveAgreed } from './departed-hosts.ts'
+import { hasAnnouncedLeave, hasDepartures } from './departed-hosts.ts'
+import { allHostsHeedLeaves } from './legacy/agreed-rules.ts'
 import type { ClusterState, HostRecord } from './state.ts'
 
 /**
@@ -119,9 +120,10 @@ export const createLivenessTracker = ({ self, hasPeer, hasSynced }: LivenessOpti
       const status = statuses.get(record.member)
       if (status === 'alive' || advertisedHosts.has(id))
         return assessPresent(id, record, status, now)
-      // The outage is timed in any case, since an older host that joins ends the agreement.
+      // The outage is timed in any case, since the leave may stop counting.
       const absence = assessAbsent(id, record, status, now)
-      if (isLeaveAgreed(state, id)) return { liveness: 'left', deadlines: [] }
+      if (hasAnnouncedLeave(state, id) && allHostsHeedLeaves(state))
+        return { liveness: 'left', deadlines: [] }
       const upgradeMs = remainingUpgradeMs(state.hostSpecs.get(id)?.labels, unixMs)
       if (upgradeMs <= 0 || absence.liveness !== 'down') return absence
       return { liveness: 'upgrading', deadlines: [now + upgradeMs] }

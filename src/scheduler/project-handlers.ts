@@ -1,9 +1,8 @@
 // `handlers/PROJECT`: the handlers of a project, and which host runs those that want only one.
 
 import type { Table } from '../cluster/store/table.ts'
-import { HANDLERS_CAPABILITY } from '../spec/service/capabilities.ts'
 import type { ProjectHandler } from '../spec/service/project-handlers.ts'
-import { advertisedCapabilities } from '../spec/versions/capabilities.ts'
+import { runsHandlers } from './legacy/host-duties.ts'
 import { isDown } from './liveness.ts'
 import { getRecord, updateRecord } from './records/define-record.ts'
 import { handlersCodec } from './records/kinds.ts'
@@ -19,7 +18,7 @@ export const setProjectHandlers = (
 
 /**
  * By project. A list keeps its identity until it changes. The record of a project without services
- * does not count: an older host leaves it behind at `down`.
+ * does not count: a host of 1.0.0 leaves it behind at `down`.
  */
 export const readProjectHandlers = (
   table: Pick<Table, 'get'>,
@@ -42,11 +41,7 @@ export const rankHandlerHosts = (
   startedAt: ReadonlyMap<string, number>,
 ): { id: string; name: string }[] =>
   [...state.hosts]
-    .filter(
-      ([id, { engineLabels }]) =>
-        !isDown(liveness.get(id)) &&
-        advertisedCapabilities(engineLabels).includes(HANDLERS_CAPABILITY),
-    )
+    .filter(([id, host]) => !isDown(liveness.get(id)) && runsHandlers(host))
     .map(([id, { name, member }]) => ({
       id,
       name,

@@ -12,6 +12,7 @@ import type { ClusterView } from '../scheduler/view.ts'
 import { boundHostPorts, canPublish, formatHostPort } from '../spec/service/host-ports.ts'
 import { copiesUsedOn } from '../spec/service/mounted-paths.ts'
 import type { ServiceSpec } from '../spec/service/service-spec.ts'
+import { guessServingVersion } from './legacy/unreported-predecessor.ts'
 import { referToRelease } from './release-reference.ts'
 import type { ReplicaSchema } from './schema/placement.ts'
 import type { ServiceView } from './service-view.ts'
@@ -45,7 +46,7 @@ export const toReplicaDetails = (
   const predecessor = findPredecessor(slot, report, view.liveness)
   const last = report ?? slot.owner?.claim.report
   const container = predecessor ?? last?.predecessor ?? last
-  const version = container?.version || guessVersion(service, last)
+  const version = container?.version || guessServingVersion(service, last) || service.spec.version
   const spec = findSpec(service, version)
   const isOutdated = version !== service.spec.version
   const image = spec?.image ?? container?.status.image ?? ''
@@ -77,12 +78,6 @@ const findPredecessor = (
     return container ? { host, version: container.version, status: container.status } : []
   })[0]
 }
-
-/** An older host does not say which version serves while the new one has no container. */
-const guessVersion = (
-  { spec, rollbackTarget }: ServiceRecord,
-  report: ReplicaReport | undefined,
-): string => ((report?.serves && rollbackTarget) || spec).version
 
 const findSpec = (
   { spec, rollbackTarget, lastStable }: ServiceRecord,

@@ -1,6 +1,4 @@
 import type { InferReadonly } from '../lib/described-schemas.ts'
-import { splitServiceKey } from '../lib/replica-key.ts'
-import type { ProjectPorts } from '../runtime/legacy/network/port-publisher.ts'
 import type { ServicePorts } from '../runtime/ports/port-status.ts'
 import type { DependencyChecker } from '../scheduler/dependencies.ts'
 import { describeObstacle } from '../scheduler/dependency-obstacles.ts'
@@ -25,6 +23,7 @@ import type { ClusterView } from '../scheduler/view.ts'
 import { formatSchedule } from '../spec/service/policies.ts'
 import { isSuspended } from '../spec/service/service-spec.ts'
 import type { ReasonCode } from '../spec/task/reason-code.ts'
+import { judgeProjectPorts, type LegacyPorts } from './legacy/project-ports.ts'
 import type { ProjectServiceSchema } from './schema/service.ts'
 
 type ServiceStatus = Pick<
@@ -38,7 +37,7 @@ export type StatusContext = {
   liveHosts: readonly (readonly [id: string, host: HostRecord])[]
   /** The keys of the services that have a container which is being removed. */
   releasing: ReadonlySet<string>
-  legacyPorts: ReadonlyMap<string, ProjectPorts>
+  legacyPorts: LegacyPorts
   localPorts: ReadonlyMap<string, ServicePorts>
   dependencies: DependencyChecker
 }
@@ -172,25 +171,11 @@ const failedReplica: StatusRule = ({ service, unfinished }) => {
   return trouble && { state: 'failed', trouble }
 }
 
-const unpublishedPorts: StatusRule = ({ serviceKey, service }, { localPorts, liveHosts }) => {
-  const verdict = judgeServicePorts(serviceKey, localPorts.get(serviceKey), liveHosts)
+const unpublishedPorts: StatusRule = ({ serviceKey, service }, context) => {
+  const own = judgeServicePorts(serviceKey, context.localPorts.get(serviceKey), context.liveHosts)
+  const verdict = own === 'open' ? judgeProjectPorts(serviceKey, service.spec, context) : own
   if (verdict === 'open') return undefined
   return verdict === 'opening' ? { state: 'starting' } : failed(service.spec, verdict.error)
-}
-
-const unpublishedLegacyPorts: StatusRule = (
-  { serviceKey, service },
-  { legacyPorts, liveHosts },
-) => {
-  const [project] = splitServiceKey(serviceKey)
-  const { ports, networking } = service.spec
-  const local = ports.length > 0 && !networking ? legacyPorts.get(project) : undefined
-  if (!local) return undefined
-  if (local.trouble !== undefined) return failed(service.spec, local.trouble)
-  const isOpenEverywhere = liveHosts.every(
-    ([, host]) => host.ports[project]?.configHash === local.of,
-  )
-  return isOpenEverywhere ? undefined : { state: 'starting' }
 }
 
 const startingReplicas: StatusRule = ({ unfinished }) =>
@@ -214,7 +199,6 @@ const STATUS_RULES = [
   rollingOut,
   failedReplica,
   unpublishedPorts,
-  unpublishedLegacyPorts,
   startingReplicas,
   removingReplicas,
 ]

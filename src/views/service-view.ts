@@ -3,7 +3,6 @@
 
 import type { InferReadonly } from '../lib/described-schemas.ts'
 import { splitServiceKey } from '../lib/replica-key.ts'
-import type { ProjectPorts } from '../runtime/legacy/network/port-publisher.ts'
 import type { ServicePorts } from '../runtime/ports/port-status.ts'
 import { listSlowDrains } from '../scheduler/addresses/drains.ts'
 import { createDependencyChecker, formatDependency } from '../scheduler/dependencies.ts'
@@ -15,6 +14,7 @@ import { type ClusterView, isWorking, servicesWithClaims } from '../scheduler/vi
 import { diffSpecs } from '../spec/service/diff-specs.ts'
 import { formatSchedule } from '../spec/service/policies.ts'
 import { isOneOffSpec, isSuspended } from '../spec/service/service-spec.ts'
+import type { LegacyPorts } from './legacy/project-ports.ts'
 import { toMountViews } from './mount-view.ts'
 import { referToRelease } from './release-reference.ts'
 import { deriveReplicaState } from './replica-state.ts'
@@ -23,11 +23,11 @@ import { determineStatus, failed, type StatusContext } from './service-status.ts
 
 export type ServiceView = InferReadonly<typeof ProjectServiceSchema>
 
-/** The ports that this host publishes are in `legacyPorts` by project, and `localPorts` by service. */
+/** `localPorts` are the ports that this host publishes, by service key. */
 export const toServiceViews = (
   view: ClusterView,
-  legacyPorts: ReadonlyMap<string, ProjectPorts>,
-  localPorts: ReadonlyMap<string, ServicePorts> = new Map(),
+  localPorts: ReadonlyMap<string, ServicePorts>,
+  legacyPorts: LegacyPorts = new Map(),
 ): ServiceView[] => {
   const context: StatusContext = {
     view,

@@ -27,7 +27,7 @@ export const signalOf = (t: TestContext): AbortSignal => {
 }
 
 export const createMemoryStore = (saved: Partial<HostStoreData> = {}): HostStore => {
-  let data: HostStoreData = { addresses: {}, ...saved }
+  let data: HostStoreData = { addresses: {}, usesProxy: false, ...saved }
   return {
     current: () => data,
     change: async (changes) => {

@@ -4,13 +4,12 @@ import type { HostServices, OpenedHost, ServicesSession } from '../../host/host-
 import { createHostServices } from '../../host/host-services.ts'
 import { openHostIdentity } from '../../host/identity/open-identity.ts'
 import { createQuarantine } from '../../host/identity/quarantine.ts'
-import { describeError } from '../../lib/errors.ts'
 import { monotonicNow } from '../../lib/time.ts'
 import { LABEL } from '../../runtime/labels.ts'
-import { closeManagedRoot, MANAGED_ROOT } from '../../runtime/mounts/managed-root.ts'
 import { readEngineHostId } from '../../runtime/replicas/host-network.ts'
 import { stopHostContainers } from '../../runtime/replicas/stop-host.ts'
 import type { TaskStatus } from '../../spec/task/status.ts'
+import { closeSentFiles } from '../legacy/open-sent-files.ts'
 import type { LocalEngine } from '../node/local-node.ts'
 import { describeMachine } from '../node/local-node.ts'
 import type { NodeForHost } from './host-context.ts'
@@ -98,10 +97,8 @@ const openHost = async (
   }
   const identified = { ...session, node, engine, net: joined.net, cluster, identity, hasPeer }
   const { host, loops } = await openHostScheduling(identified)
-  const closeSentFiles = () =>
-    closeManagedRoot(docker, signal).catch((error: unknown) => {
-      if (!signal.aborted)
-        log.warn({ error: describeError(error) }, `could not close ${MANAGED_ROOT} to other users`)
-    })
-  return { host, loops: [() => joined.routesSet, closeSentFiles, ...loops] }
+  return {
+    host,
+    loops: [() => joined.routesSet, () => closeSentFiles(docker, log, signal), ...loops],
+  }
 }

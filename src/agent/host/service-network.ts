@@ -12,12 +12,9 @@ import {
 } from '../../network/proxy/redirect.ts'
 import { LINK_RANGE } from '../../network/router/router-config.ts'
 import { pendingRoutes } from '../../network/topology/proxy-routes.ts'
-import {
-  ensureHostNetwork,
-  joinHostNetwork,
-  OUTDATED_SUBNET,
-} from '../../runtime/replicas/host-network.ts'
-import { openHostStore, wasProxyUsed } from '../../runtime/replicas/host-store.ts'
+import { replaceOutdatedSubnet } from '../../runtime/legacy/subnet/outdated-subnet.ts'
+import { ensureHostNetwork, joinHostNetwork } from '../../runtime/replicas/host-network.ts'
+import { openHostStore } from '../../runtime/replicas/host-store.ts'
 import type { HostSubnet } from '../../runtime/replicas/service-addresses.ts'
 import type { Settings } from '../../spec/types.ts'
 import { toHelperEngine } from '../network/advertise-context.ts'
@@ -73,7 +70,7 @@ export const createServiceNetwork = (options: ServiceNetworkOptions) => {
   const holdConnections = async (net: HostSubnet): Promise<void> => {
     const { node } = net
     const saved = (await openHostStore(SERVICES_FILE)).current()
-    if (!wasProxyUsed(saved)) return
+    if (!saved.usesProxy) return
     await claimSubnet(net)
     proxy.serveServices({
       address: node,
@@ -87,10 +84,11 @@ export const createServiceNetwork = (options: ServiceNetworkOptions) => {
 
   const prepareNetwork = async (): Promise<HostSubnet> => {
     const net = await ensureHostNetwork(engine.docker, { readSaved: readSavedHost })
-    if (net.subnet !== OUTDATED_SUBNET) return net
-    const { migrateHostNetwork } = await import('../../runtime/legacy/subnet/migrate.ts')
-    const [hasJoined, saved] = [existsSync(NODE_ADDRESS_FILE), await readSavedHost()]
-    return migrateHostNetwork(engine.docker, net, { node, hasJoined, saved })
+    return replaceOutdatedSubnet(engine.docker, net, async () => ({
+      node,
+      hasJoined: existsSync(NODE_ADDRESS_FILE),
+      saved: await readSavedHost(),
+    }))
   }
 
   const join = async (): Promise<JoinedNetwork> => {

@@ -24,9 +24,9 @@ import {
   type ResolvedHostAddress,
   retryBriefly,
 } from '../../network/advertise/make-reachable.ts'
-import { addressesOutsideBridges } from '../../network/advertise/networks.ts'
 import { NetworkError } from '../../network/errors.ts'
 import type { Settings } from '../../spec/types.ts'
+import { hasJoinedUnbound } from '../legacy/unbound-ports.ts'
 import type { LocalEngine } from '../node/local-node.ts'
 
 type AddressSettings = Pick<Settings, 'host' | 'serf_ip' | 'cluster_bind'>
@@ -100,17 +100,14 @@ const describeAway = (address: string, { settings, name }: HostAddressOptions): 
   return `no interface of this host has ${address}, so the node waits for it; if it will not come back: ${advice}`
 }
 
-/** A node that knows other hosts and has no such file comes from an earlier release. */
 const createMemory = async (options: HostAddressOptions): Promise<AddressMemory> => {
   const { settings, docker } = options
   if (!settings.host) return { bindsByDefault: false }
-  const [engine, networks] = await Promise.all([docker.info(), docker.listNetworks()])
-  const peers = (await readPeers()).map(({ addr }) => addr)
+  const [engine, isUpgraded] = await Promise.all([docker.info(), hasJoinedUnbound(docker)])
   // These publish ports on another machine or namespace than the one whose addresses a helper sees.
   const isIndirect = /name=rootless|Docker Desktop/.test(
     [engine.OperatingSystem, engine.SecurityOptions].join(),
   )
-  const isUpgraded = addressesOutsideBridges(networks, peers).length > 0
   const memory = { bindsByDefault: !isIndirect && !isUpgraded }
   // At once, because the node may learn of other hosts before it has found its address.
   await remember(memory, options)

@@ -1,6 +1,7 @@
 import type { Logger } from '../../lib/log.ts'
 import { canConnectTcp } from '../../lib/net.ts'
 import { monotonicNow, pause } from '../../lib/time.ts'
+import { trackHiddenServices } from '../legacy/hidden-services.ts'
 import { describeJoinFailure } from './join-problem.ts'
 import { gossipAddress, type JoinCandidate, type LostMember, planJoins } from './join-targets.ts'
 import { createPeerProblemLog } from './problem-log.ts'
@@ -60,11 +61,10 @@ const SELF_JOIN_THRESHOLD = 4
 export const stayJoined = async (options: StayJoinedOptions): Promise<void> => {
   const { self, signal, random = Math.random, now = monotonicNow } = options
   const { report, retain } = createPeerProblemLog(options)
-  const hadService = new Set<string>()
-  const watching = watchChanges(options, retain, hadService)
-  // Older versions have no `stopping` tag, but hide their service before they stop.
+  const hidden = trackHiddenServices()
+  const watching = watchChanges(options, retain, hidden.observe)
   const mayLeave = (member: JoinCandidate): boolean =>
-    member.tags?.['stopping'] !== undefined || (hadService.has(member.id) && !isServing(member))
+    member.tags?.['stopping'] !== undefined || hidden.includes(member)
   const lastTriedAt = new Map<string, number>()
   const jitter = (ms: number): number => ms * (0.85 + 0.3 * random())
   let exchanges = 0
@@ -137,23 +137,16 @@ export const stayJoined = async (options: StayJoinedOptions): Promise<void> => {
   await watching
 }
 
-const isServing = ({ tags }: JoinCandidate): boolean => tags?.['service'] !== undefined
-
-/**
- * Clears a peer's problem as soon as it has joined us, without waiting for the next round. Also
- * keeps `hadService` equal to the live members that have advertised a service at some time.
- */
+/** Clears a peer's problem as soon as it has joined us, without waiting for the next round. */
 const watchChanges = async (
   { self, changes, members, signal }: StayJoinedOptions,
   retainProblems: (keep: (peer: string) => boolean) => void,
-  hadService: Set<string>,
+  onAlive: (members: readonly JoinCandidate[]) => void,
 ): Promise<void> => {
   for await (const _ of changes(signal)) {
     const alive = members().filter(({ id, status }) => status === 'alive' && id !== self)
     retainProblems((peer) => !alive.some((member) => gossipAddress(member) === peer))
-    const withService = alive.filter((member) => hadService.has(member.id) || isServing(member))
-    hadService.clear()
-    for (const { id } of withService) hadService.add(id)
+    onAlive(alive)
   }
 }
 

@@ -1,5 +1,6 @@
 // The events of replicas, releases and hosts. Each node derives them from its own catalog, as it
 // does the events of members. None of them is gossiped, so Serf's limits of size and rate do not apply.
+
 import {
   indexById,
   type ReplicaSnapshot,
@@ -16,6 +17,7 @@ import {
   type ServiceEntry,
 } from '../../cluster/catalog/replicas/service-entries.ts'
 import { SERVICE_EVENTS, type ServiceEventType } from '../../spec/event-names.ts'
+import { isProbedAgain } from '../legacy/adopted-replicas.ts'
 import type { EventSubject, ServiceEvent } from './types.ts'
 
 type SubjectChange = readonly [ServiceEventType, EventSubject]
@@ -88,17 +90,10 @@ const rememberReplicas = (
     }),
   )
 
-/** A new node probes the replicas that it adopts, and one of an older release does not say so. */
-const isProbedAgain = (before: CatalogReplica, after: CatalogReplica): boolean =>
-  before.health === 'ready' &&
-  after.health === 'starting' &&
-  before.host === after.host &&
-  before.since === after.since
-
 /** By service id. */
 type KnownReleases = ReadonlyMap<string, CatalogService['release']>
 
-/** A node that turns to another host may see an older release again. */
+/** A node that turns to another host may see an earlier release of a service again. */
 const rememberReleases = (known: KnownReleases, { services }: ReplicaSnapshot): KnownReleases =>
   new Map(
     services.map(({ id, release }) => {

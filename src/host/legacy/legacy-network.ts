@@ -1,12 +1,13 @@
-// Connects the legacy path to the scheduler. Until a service needs it, it is not loaded and does nothing.
-import type { LegacyService } from '../../network/topology/proxy-routes.ts'
+// Up to 1.0.0, for running hosts and stored data. Connects the legacy network to the pass of a host.
+// Until a service needs it, its code is not loaded and nothing is done.
+import type { LegacyService } from '../../network/legacy/proxied-replicas.ts'
+import { hasLegacyVersion } from '../../runtime/legacy/network/legacy-version.ts'
 import { type LegacyPath, loadLegacyPath } from '../../runtime/legacy/network/load.ts'
 import type { ProjectPorts } from '../../runtime/legacy/network/port-publisher.ts'
 import type { HostAssignments } from '../../runtime/replicas/assignments.ts'
 import type { ObservedReplicas } from '../../runtime/replicas/observed-replicas.ts'
-import type { ClusterState } from '../../scheduler/state.ts'
+import type { ClusterState, HostFacts } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
-import { hasLegacyVersion } from '../../spec/service/service-spec.ts'
 
 type HostLegacyOptions = {
   /** The state that the host has saved. Its replicas must be known from the first pass on. */
@@ -65,3 +66,10 @@ export type HostLegacy = Awaited<ReturnType<typeof openHostLegacy>>
 
 const isNeeded = ({ services }: ClusterState): boolean =>
   [...services.values()].some(hasLegacyVersion)
+
+export const toPortStatuses = (ports: ReadonlyMap<string, ProjectPorts>): HostFacts['ports'] =>
+  Object.fromEntries(
+    [...ports].flatMap(([project, { of, isOpen, trouble }]) =>
+      isOpen || trouble ? [[project, { configHash: of, ...(trouble && { error: trouble }) }]] : [],
+    ),
+  )

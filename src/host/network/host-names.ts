@@ -1,21 +1,21 @@
 import { isDeepStrictEqual } from 'node:util'
 import { createSerialQueue } from '../../lib/async.ts'
 import type { EndpointSource } from '../../network/endpoints/endpoint-view.ts'
+import type { LegacyService } from '../../network/legacy/proxied-replicas.ts'
 import type { HostServiceRoutes } from '../../network/proxy/haproxy-backends.ts'
 import { API_KEY, listApiNetworks, planApiRoute } from '../../network/topology/api-route.ts'
 import { assignExportAddresses } from '../../network/topology/export-addresses.ts'
 import { assignLinkAddresses, type LinkAddresses } from '../../network/topology/link-addresses.ts'
+import { proxyKey } from '../../network/topology/proxy-backends.ts'
 import {
-  type LegacyService,
   listProxiedServices,
   listProxyKeys,
   planProxy,
   planReplicaBackends,
-  proxyKey,
 } from '../../network/topology/proxy-routes.ts'
 import type { RouterContext } from '../../network/topology/router-context.ts'
 import type { Topology } from '../../network/topology/topology.ts'
-import { type HostStore, wasProxyUsed } from '../../runtime/replicas/host-store.ts'
+import type { HostStore } from '../../runtime/replicas/host-store.ts'
 import { roleEndpoints, roleKey, roleTargets } from '../../runtime/replicas/role-endpoints.ts'
 import { allocateAddresses, type HostSubnet } from '../../runtime/replicas/service-addresses.ts'
 import {
@@ -112,7 +112,6 @@ export const createHostNames = (options: HostNamesOptions) => {
       nodes.some(({ role }) => role !== PLAIN_HOST_ROLE)
     save({
       addresses,
-      usesProxy: wasProxyUsed(saved),
       linkAddresses: links.services,
       // The networks and roles are not all known before the first observation.
       ...(isObserved && { exportAddresses: exports, usesProxy }),
@@ -122,7 +121,7 @@ export const createHostNames = (options: HostNamesOptions) => {
       const endpoints = [...routes, ...api.routes, ...roleEndpoints(roles, addresses)]
       const replicas = hasOtherNodes ? planReplicaBackends(services, links) : undefined
       // A restarted agent may not know the other members yet.
-      const isNeeded = usesProxy || wasProxyUsed(saved)
+      const isNeeded = usesProxy || Boolean(saved.usesProxy)
       proxy.serveServices({ address: net.node, endpoints, replicas, isNeeded })
     }
     const roleNames = ofRoles.map(({ address, names }) => `${address} ${names.join(' ')}\n`)

@@ -2,6 +2,7 @@
 // topology the configuration of the router, the tunnel and the node's own proxy and DNS.
 
 import { isDeepStrictEqual } from 'node:util'
+import type { LegacyService } from '../../network/legacy/proxied-replicas.ts'
 import type { Router } from '../../network/router/router.ts'
 import type { RouterConfig, TunnelConfig } from '../../network/router/router-config.ts'
 import type { AddressesByKey } from '../../network/topology/assign-addresses.ts'
@@ -11,7 +12,6 @@ import {
   createRouterPlanner,
   isRouted,
 } from '../../network/topology/plan-router.ts'
-import type { LegacyService } from '../../network/topology/proxy-routes.ts'
 import type { TopologyPeer, TunnelIdentity } from '../../network/topology/topology.ts'
 import type { createAbsentPeerWatch } from '../../network/tunnel/absent-peers.ts'
 import type { Routing } from '../../runtime/networks/replica-networks.ts'

@@ -3,11 +3,11 @@ import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { ensureHelper, startHelper } from '../../drivers/docker/helpers/lifecycle.ts'
 import { NetworkError } from '../errors.ts'
+import { isRunningFirstRouter } from '../legacy/first-router.ts'
 import {
   type HostFeatures,
   ROUTER_VERSION,
   ROUTER_VERSION_LABEL,
-  ROUTER_VERSIONS_KEPT_RUNNING,
   type RouterSpec,
   routerContainerConfig,
 } from './router-container.ts'
@@ -35,12 +35,8 @@ export const ensureRouter = (
     start: () => create(docker, name, spec, { tun: true, ipv6: true }),
   })
 
-const hasUsableVersion = ({ Config, State }: ContainerInspect): boolean => {
-  const version = Config.Labels[ROUTER_VERSION_LABEL] ?? ''
-  return (
-    version === ROUTER_VERSION || (State.Running && ROUTER_VERSIONS_KEPT_RUNNING.includes(version))
-  )
-}
+const hasUsableVersion = (router: ContainerInspect): boolean =>
+  router.Config.Labels[ROUTER_VERSION_LABEL] === ROUTER_VERSION || isRunningFirstRouter(router)
 
 const isCurrent = (router: ContainerInspect, { uplink }: RouterSpec) => {
   const endpoint = router.NetworkSettings.Networks[uplink.network]

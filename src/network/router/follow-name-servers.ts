@@ -5,6 +5,7 @@ import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { pollUntil } from '../../lib/time.ts'
+import { hasDnsForwarder } from '../legacy/first-router.ts'
 import {
   DOCKER_RESOLVER,
   parseListedServers,
@@ -13,7 +14,7 @@ import {
   type UpstreamFacts,
 } from './plan-upstreams.ts'
 import type { Router } from './router.ts'
-import { hasDnsForwarder, ROUTER_NAME } from './router-container.ts'
+import { ROUTER_NAME } from './router-container.ts'
 
 export type NameServerFollowerOptions = {
   docker: Pick<Docker, 'inspectContainer' | 'restartContainer' | 'removeContainer' | 'version'>

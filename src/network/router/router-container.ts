@@ -1,4 +1,4 @@
-import type { ContainerCreate, ContainerInspect } from '../../drivers/docker/container-types.ts'
+import type { ContainerCreate } from '../../drivers/docker/container-types.ts'
 import { helperConfig } from '../../drivers/docker/helpers/helper-config.ts'
 import type { RouterUplink } from './router-layout.ts'
 
@@ -11,9 +11,6 @@ export const ROUTER_VERSION_LABEL = 'io.serfnode.router-version'
  * another version is replaced, which cuts the connections through it; a new image alone does not.
  */
 export const ROUTER_VERSION = '2'
-
-/** Earlier versions that can read today's files, and lack nothing that is worth a cut connection. */
-export const ROUTER_VERSIONS_KEPT_RUNNING: readonly string[] = ['1']
 
 export type RouterSpec = {
   image: string
@@ -98,7 +95,3 @@ export const routerContainerConfig = (
 
 /** Where Unbound sends outside names, in the router's own network. */
 export const DNS_FORWARDER = { server: '127.0.0.1', port: 5300 }
-
-/** A router of version 1 asks Docker's resolver instead. */
-export const hasDnsForwarder = ({ Config }: Pick<ContainerInspect, 'Config'>): boolean =>
-  Config.Labels[ROUTER_VERSION_LABEL] !== '1'

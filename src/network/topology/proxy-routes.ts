@@ -1,25 +1,26 @@
 // The services that the node's proxy serves: to nodes and their children, to legacy replicas, and to
 // the proxies of other hosts.
+
 import { stableHash } from '../../lib/hash.ts'
 import { replicaKeyOfId, serviceKeyOf } from '../../lib/replica-key.ts'
 import type { Backend, ProxyRoute } from '../endpoints/endpoint.ts'
+import {
+  type LegacyService,
+  listLegacyCandidates,
+  listMovingKeys,
+  planMovingServices,
+} from '../legacy/proxied-replicas.ts'
 import type { LinkAddresses } from './link-addresses.ts'
+import {
+  type BackendCandidate,
+  PLACEHOLDER_BACKEND,
+  preferReady,
+  proxyKey,
+} from './proxy-backends.ts'
 import type { RouterContext } from './router-context.ts'
 import { selectBackends } from './select-endpoints.ts'
 import { findExportedAttachment, serviceZoneNames, zoneNamesOf } from './services.ts'
 import type { Topology, TopologyEndpoint, TopologyService } from './topology.ts'
-
-export type BackendCandidate = { backend: Backend; isReady: boolean }
-
-/** A service that has a legacy spec, or replicas that still run on the legacy network. */
-export type LegacyService = {
-  project: string
-  name: string
-  aliases: readonly string[]
-  local: readonly BackendCandidate[]
-  /** The proxies of other hosts. */
-  remote: readonly BackendCandidate[]
-}
 
 /** At least one of `legacy` and `routed` is present. Both are while the service is being moved. */
 export type ProxiedService = {
@@ -36,9 +37,6 @@ type ProxyPlan = Pick<RouterContext, 'proxyTargets' | 'legacyBackends'> & {
   /** In the format of a hosts file. */
   hosts: string
 }
-
-/** Nothing listens here, so the proxy holds a connection for a while, until there is a container. */
-const PLACEHOLDER_BACKEND: Backend = { id: '', ip: '127.0.0.1', port: 1, isRemoteProxy: false }
 
 /**
  * The proxy must not be a way around isolation, so it serves only exported services. A project that
@@ -65,10 +63,6 @@ export const listProxiedServices = (
   return [...proxied.values()]
 }
 
-/** The key of the service's address on the legacy network. Other hosts request it by its hash. */
-export const proxyKey = ({ project, name }: { project: string; name: string }): string =>
-  `${name}.${project}`
-
 /** The id by which a node requests one replica, such as `shop/web/2`, from the proxy of its host. */
 export const replicaProxyId = (replicaKey: string): string => stableHash(`replica ${replicaKey}`)
 
@@ -91,17 +85,8 @@ export const planReplicaBackends = (
   )
 }
 
-/**
- * The router reaches the legacy replicas of a moving service at a second address. The first one
- * leads back to the router, which would make a loop.
- */
-const legacyKey = (service: ProxiedService): string => `legacy ${proxyKey(service)}`
-
 export const listProxyKeys = (services: readonly ProxiedService[]): string[] =>
-  services.flatMap((service) => [
-    proxyKey(service),
-    ...(service.legacy && service.routed ? [legacyKey(service)] : []),
-  ])
+  services.flatMap((service) => [proxyKey(service), ...listMovingKeys(service)])
 
 /** `addresses` has those of `listProxyKeys`, as far as the legacy network has room for them. */
 export const planProxy = (
@@ -113,32 +98,17 @@ export const planProxy = (
     const address = addresses[proxyKey(service)]
     return address === undefined ? [] : { ...service, key: serviceKeyOf(service), address }
   })
-  const moving = served.flatMap((service) => {
-    const [address, candidates] = [addresses[legacyKey(service)], legacyCandidates(service)]
-    return service.routed && address && candidates.length > 0
-      ? { ...service, address, candidates }
-      : []
-  })
+  const moving = planMovingServices(services, addresses)
   return {
     routes: [
       ...served.map((service) => toRoute(service, service.address, links)),
-      ...moving.map(({ address, candidates, ...service }) => ({
-        virtualAddress: address,
-        backends: preferReady(candidates),
-        ports: new Map(),
-        service: { id: stableHash(proxyKey(service)) },
-      })),
+      ...moving.routes,
     ],
     hosts: served.map(toHostsLine).join(''),
     proxyTargets: served
       .filter(({ routed }) => !routed)
       .map(({ key, project, names, address }) => ({ key, project, names, address })),
-    legacyBackends: new Map(
-      moving.map(({ key, address, candidates }) => [
-        key,
-        { address, isReady: candidates.some(({ isReady }) => isReady) },
-      ]),
-    ),
+    legacyBackends: moving.backends,
   }
 }
 
@@ -155,9 +125,6 @@ export const pendingRoutes = (addresses: Readonly<Record<string, string>>): Prox
     service: { id: stableHash(key), localBackends: [PLACEHOLDER_BACKEND] },
   }))
 
-const legacyCandidates = ({ legacy }: ProxiedService): BackendCandidate[] =>
-  legacy ? [...legacy.local, ...legacy.remote] : []
-
 const toRoute = (
   service: ProxiedService,
   virtualAddress: string,
@@ -173,7 +140,7 @@ const toRoute = (
   const local = toLocalCandidates(replicas, links)
   return {
     virtualAddress,
-    backends: preferReady([...legacyCandidates(service), ...link]),
+    backends: preferReady([...listLegacyCandidates(legacy), ...link]),
     ports: new Map(),
     service: {
       id: stableHash(proxyKey(service)),
@@ -195,10 +162,3 @@ const toLocalCandidates = (
 
 const toCandidate = (ip: string | undefined, isReady: boolean): BackendCandidate[] =>
   ip === undefined ? [] : [{ backend: { id: ip, ip, isRemoteProxy: false }, isReady }]
-
-/** Falls back to running replicas: a program may answer before its health check passes. */
-const preferReady = (candidates: readonly BackendCandidate[]): Backend[] => {
-  if (candidates.length === 0) return [PLACEHOLDER_BACKEND]
-  const ready = candidates.filter(({ isReady }) => isReady)
-  return (ready.length > 0 ? ready : candidates).map(({ backend }) => backend)
-}

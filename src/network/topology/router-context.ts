@@ -1,4 +1,5 @@
 // What `planRouter` must know about this host, besides the topology.
+import type { LegacyBackends } from '../legacy/proxied-replicas.ts'
 import type { AddressesByKey } from './assign-addresses.ts'
 import type { LinkAddresses } from './link-addresses.ts'
 
@@ -16,9 +17,6 @@ export type ProxyTarget = {
   networks?: readonly string[]
 }
 
-/** The address on the uplink that leads to the legacy replicas of a service, and to no others. */
-export type LegacyBackend = { address: string; isReady: boolean }
-
 /** By network name, then by the key of a service or of a proxy target. */
 export type ExportAddresses = Readonly<Record<string, AddressesByKey>>
 
@@ -28,8 +26,7 @@ export type RouterContext = {
   links: LinkAddresses
   exports: ExportAddresses
   proxyTargets: readonly ProxyTarget[]
-  /** By service key, for services of the topology that still have legacy replicas. */
-  legacyBackends: ReadonlyMap<string, LegacyBackend>
+  legacyBackends: LegacyBackends
   /** Services and roles also have names that end in `.service.consul`. */
   hasConsulNames?: boolean
 }

@@ -1,5 +1,6 @@
 import { serviceKeyOf } from '../../lib/replica-key.ts'
 import { INGRESS_NETWORK } from '../../spec/ingress/system-project.ts'
+import { findLegacyBackend } from '../legacy/proxied-replicas.ts'
 import type { VirtualAddress } from '../router/router-config.ts'
 import type { RouterContext } from './router-context.ts'
 import { selectBackends } from './select-endpoints.ts'
@@ -55,7 +56,10 @@ const planEntryAddresses = (
     const own = network === undefined ? undefined : addresses[network]
     return own ? { ...endpoint, addresses: own } : []
   })
-  const backends = selectBackends([...replicas, ...findLegacyBackend(service, context)])
+  const backends = selectBackends([
+    ...replicas,
+    ...findLegacyBackend(service, context.legacyBackends),
+  ])
   return entries.flatMap((address) =>
     address ? { address, backends: ofFamily(backends, 'ipv4') } : [],
   )
@@ -92,14 +96,7 @@ const findBackends = (
     const addresses = rest.addresses[network]
     return addresses ? { state, location, addresses } : []
   })
-  return selectBackends([...attached, ...findLegacyBackend(service, context)])
-}
-
-const findLegacyBackend = (service: TopologyService, context: RouterContext): Backend[] => {
-  const legacy = context.legacyBackends.get(serviceKeyOf(service))
-  if (!legacy) return []
-  const state = legacy.isReady ? 'ready' : 'running'
-  return [{ state, location: 'local', addresses: { ipv4: legacy.address } }]
+  return selectBackends([...attached, ...findLegacyBackend(service, context.legacyBackends)])
 }
 
 /** Sorted, so that the configuration does not change with the order of the endpoints. */

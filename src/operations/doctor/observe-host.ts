@@ -1,6 +1,7 @@
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import { describeError } from '../../lib/errors.ts'
-import { DNS_FORWARDER, hasDnsForwarder } from '../../network/router/router-container.ts'
+import { hasDnsForwarder } from '../../network/legacy/first-router.ts'
+import { DNS_FORWARDER } from '../../network/router/router-container.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import type { ProbeTarget } from '../../views/schema/host-probe.ts'
 import type { Attempt, Observation } from './observation.ts'

@@ -67,7 +67,7 @@ export const createAutoscaler = (table: Table) => {
         slot,
         load: findLoad(slot, policy, readings, previous),
       }))
-      // A restart interrupts the figures, and a host before 1.4.0 measures only ready replicas.
+      // A restart interrupts the figures, and a host of 1.1.0 measures only ready replicas.
       const unmeasured = loads.find(({ slot, load }) => load === undefined && !isImpaired(slot))
       const hold = findHold(service, placed) ?? explainMissingFigures(unmeasured?.slot, view)
       const impaired = placed.find(isImpaired)

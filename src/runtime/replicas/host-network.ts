@@ -25,9 +25,6 @@ type CreationOptions = {
   subnet?: string | undefined
 }
 
-/** The subnet of version 1.1.0. Firewall rules for private addresses do not match it. */
-export const OUTDATED_SUBNET = '240.78.0.0/16'
-
 /** Returns the subnet of this host's replica network, and creates the network if it is missing. */
 export const ensureHostNetwork = async (
   docker: NetworkDocker,

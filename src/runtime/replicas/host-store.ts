@@ -5,6 +5,7 @@ import { dictionary, IntegerSchema, partlyChecked } from '../../lib/json-schemas
 import { MachineSchema } from '../../lib/machine.ts'
 import { readStateFile, STATE_FORMAT, salvageWhole, writeStateFile } from '../../lib/state-file.ts'
 import type { ExportAddresses } from '../../network/topology/router-context.ts'
+import { withProxyUse } from '../legacy/proxy-use.ts'
 
 const HostStoreSchema = v.object({
   format: v.literal(STATE_FORMAT),
@@ -31,14 +32,10 @@ export type HostStoreData = Omit<v.InferOutput<typeof HostStoreSchema>, 'format'
 
 export class HostStoreError extends SerfnodeError<'unavailable'> {}
 
-/** Older releases save no `usesProxy`, and run the proxy for every address. */
-export const wasProxyUsed = ({ usesProxy, addresses }: HostStoreData): boolean =>
-  usesProxy ?? Object.keys(addresses).length > 0
-
 /** A missing file counts as empty. */
 export const openHostStore = async (path: string) => {
   const { content } = await readStateFile(path, salvageWhole(HostStoreSchema))
-  let data: HostStoreData = content ?? { addresses: {} }
+  let data: HostStoreData = withProxyUse(content ?? { addresses: {} })
   const enqueue = createSerialQueue()
   return {
     current: (): HostStoreData => data,

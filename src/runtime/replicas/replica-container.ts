@@ -5,11 +5,10 @@ import { toFilesToWrite } from '../files/container-files.ts'
 import { toHookLabel } from '../hooks/hook-label.ts'
 import type { LocalImageNames } from '../images/find-image.ts'
 import { LABEL } from '../labels.ts'
-import { legacyAliases, legacyDnsSettings } from '../legacy/network/legacy-container.ts'
+import { legacyHostConfig, legacyUdpAlias } from '../legacy/network/legacy-container.ts'
 import { resolveMounts } from '../mounts/resolve-mounts.ts'
 import { replicaPortBindings } from '../ports/port-bindings.ts'
 import type { DesiredContainer } from '../reconciler/task.ts'
-import { REPLICA_NETWORK } from './replica-network.ts'
 import { type Replica, replicaId } from './rollout.ts'
 
 /**
@@ -47,7 +46,6 @@ export const replicaContainer = (
     serviceContainerBody(replica, environment),
     replicaPortBindings(spec, number),
   )
-  const hasOwnAddress = !spec.networking && spec.has_udp && spec.host.NetworkMode === undefined
   return {
     // The container that it replaces keeps the name until this one is ready.
     name:
@@ -64,9 +62,7 @@ export const replicaContainer = (
         [LABEL.spec]: spec.version,
         ...toHookLabel(spec.hooks),
       },
-      ...(hasOwnAddress && {
-        NetworkingConfig: legacyAliases(REPLICA_NETWORK, project, [service]),
-      }),
+      ...legacyUdpAlias(project, service, spec),
     },
     specHash: spec.version,
     warnings: [],
@@ -93,8 +89,7 @@ export const serviceContainerBody = (
   { project, service, spec }: Pick<Replica, 'project' | 'service' | 'spec'>,
   { dns, logConfig, images }: Omit<ReplicaEnvironment, 'takenNames'>,
 ): ContainerCreate => {
-  const { host, container } = spec
-  const isOnLegacyNetwork = !spec.networking && host.NetworkMode === undefined
+  const { container } = spec
   return {
     ...container,
     Image: images.get(spec.version) ?? spec.image,
@@ -108,10 +103,7 @@ export const serviceContainerBody = (
     HostConfig: {
       ...(logConfig && { LogConfig: logConfig }),
       ...resolveMounts(spec, images),
-      ...(isOnLegacyNetwork && {
-        NetworkMode: REPLICA_NETWORK,
-        ...legacyDnsSettings(project, host, dns),
-      }),
+      ...legacyHostConfig(project, spec, dns),
       RestartPolicy: { Name: 'no' },
     },
   }

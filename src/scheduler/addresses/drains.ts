@@ -1,9 +1,9 @@
 // Confirms drains. A host publishes an id for each of its draining containers. Every host puts the ids
 // of those that it has dropped into its router's configuration, and publishes them once that is applied.
+
 import type { ContainerEndpoint } from '../../network/topology/topology.ts'
-import { DRAINS_CAPABILITY } from '../../spec/service/capabilities.ts'
-import { advertisedCapabilities } from '../../spec/versions/capabilities.ts'
 import { isRemovedHost } from '../host-removal.ts'
+import { confirmsDrains } from '../legacy/host-duties.ts'
 import { isDown } from '../liveness.ts'
 import type { HostRecord } from '../state.ts'
 import type { ClusterView } from '../view.ts'
@@ -41,7 +41,7 @@ const listUnconfirmedHosts = (view: ClusterView, drainId: string): string[] =>
 
 /** A host whose node restarts or is upgraded counts: its router serves meanwhile. */
 const canConfirm = (id: string, host: HostRecord, { state, liveness }: ClusterView): boolean =>
-  advertisedCapabilities(host.engineLabels).includes(DRAINS_CAPABILITY) &&
+  confirmsDrains(host) &&
   !isDown(liveness.get(id)) &&
   !isRemovedHost(state, id) &&
   !host.engineFault?.isLasting &&

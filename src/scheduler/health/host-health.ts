@@ -1,6 +1,5 @@
 // What any host concludes from the health in another host's record.
-import { HEALTH_CAPABILITY } from '../../spec/service/capabilities.ts'
-import { advertisedCapabilities } from '../../spec/versions/capabilities.ts'
+import { allHostsHeedHealth } from '../legacy/agreed-rules.ts'
 import type { ClusterState, HostRecord } from '../state.ts'
 import type { HostHealthFacts } from './records.ts'
 
@@ -8,16 +7,10 @@ import type { HostHealthFacts } from './records.ts'
 export const isDegraded = ({ hosts }: ClusterState, hostId: string | undefined): boolean =>
   hostId !== undefined && hosts.get(hostId)?.engineFault !== undefined
 
-/** An older host ignores rejections and disks, and the two would each wait for the other's claim. */
-export const allHostsHeedHealth = ({ hosts }: ClusterState): boolean =>
-  [...hosts.values()].every(({ engineLabels }) =>
-    advertisedCapabilities(engineLabels).includes(HEALTH_CAPABILITY),
-  )
-
 export const isLowOnDisk = (state: ClusterState, hostId: string): boolean =>
   Boolean(state.hosts.get(hostId)?.diskWarnings?.length) && allHostsHeedHealth(state)
 
-/** For its peers a degraded host is syncing, because every release gives such a host nothing. */
+/** For its peers a degraded host is syncing, because every version gives such a host nothing. */
 export const toPublishedRecord = (record: HostRecord): HostRecord =>
   record.engineFault ? { ...record, isSyncing: true } : record
 

@@ -5,6 +5,7 @@ import { replicaService } from '../../lib/replica-key.ts'
 import type { ReplicaFailure } from '../../runtime/replicas/replica-report.ts'
 import { describeHostFault } from '../../spec/task/host-fault.ts'
 import type { Claimant } from '../claim-precedence.ts'
+import { allHostsHeedHealth } from '../legacy/agreed-rules.ts'
 import {
   type Claim,
   type ClusterState,
@@ -12,7 +13,6 @@ import {
   type ServiceRecord,
   serviceRevision,
 } from '../state.ts'
-import { allHostsHeedHealth } from './host-health.ts'
 import type { Rejection, Rejections } from './records.ts'
 
 const REJECTED = 'could not start it: '

@@ -1,22 +1,13 @@
-// Makes the record of a release: for a user's edit on this host, or for one that left none.
-import * as v from 'valibot'
 import type { Table } from '../../cluster/store/table.ts'
 import { splitServiceKey } from '../../lib/replica-key.ts'
 import { diffSpecs } from '../../spec/service/diff-specs.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import { readVersionVector } from '../records/state-reader.ts'
-import {
-  type ClusterState,
-  hostName,
-  previousVersion,
-  type ServiceEdit,
-  type ServiceRecord,
-  type VersionVector,
-} from '../state.ts'
+import { type ClusterState, hostName, type ServiceEdit } from '../state.ts'
 import type { ClusterView } from '../view.ts'
 import { putRelease } from './history-codec.ts'
-import { findLineage, findRelease, findSpec, historyOf } from './lineage.ts'
-import { type Release, TimeSchema } from './release.ts'
+import { findRelease, historyOf } from './lineage.ts'
+import type { Release } from './release.ts'
 
 export type NewRelease = { service: string; number: number; version: string }
 
@@ -58,48 +49,6 @@ export const recordReleases = (
       return { service: splitServiceKey(serviceKey)[1], number, version: spec.version }
     })
 
-/**
- * The releases to add for a service whose version has none, because a host of an older version
- * deployed it. All hosts derive the same records, so it does not matter how many write them.
- */
-export const inferReleases = (
-  serviceKey: string,
-  service: ServiceRecord,
-  state: ClusterState,
-  editedAt: number | undefined,
-): Release[] => {
-  const history = historyOf(state, serviceKey)
-  const { spec, versionVector, converged, rollbackTarget } = service
-  const previous = previousVersion(service)?.spec
-  const earlier: Release[] =
-    previous && history.releases.length === 0
-      ? [{ ...inferred(1, previous), versionVector: {}, outcome: 'deployed' }]
-      : []
-  const last = findLineage(history.releases, service).at(-1)
-  const replaced = previous ?? (last && findSpec(last.version, service, history)?.spec)
-  const editor = findOnlyEditor(versionVector, last?.versionVector ?? {})
-  // The last edit of a service that was deployed long ago may be any `up` or `scale` since.
-  const isRecent = history.releases.length > 0 || !converged || rollbackTarget !== undefined
-  const release = {
-    ...inferred(nextReleaseNumber(state, serviceKey) + earlier.length, spec, replaced),
-    versionVector,
-    ...(isRecent && v.is(TimeSchema, editedAt) && { at: editedAt }),
-    ...(editor !== undefined && { host: hostName(state, editor) }),
-  }
-  return [...earlier, release]
-}
-
-const inferred = (number: number, spec: ServiceSpec, replaced?: ServiceSpec) => ({
-  id: `${number}.${spec.version}`,
-  number,
-  ...describeVersion(spec, replaced),
-})
-
-const findOnlyEditor = (after: VersionVector, before: VersionVector): string | undefined => {
-  const editors = Object.keys(after).filter((host) => (after[host] ?? 0) > (before[host] ?? 0))
-  return editors.length === 1 ? editors[0] : undefined
-}
-
 export const nextReleaseNumber = (state: ClusterState, serviceKey: string): number =>
   (historyOf(state, serviceKey).releases.at(-1)?.number ?? 0) + 1
 
@@ -108,7 +57,7 @@ const deployedSpec = (serviceKey: string, { services }: ClusterState): ServiceSp
   return service?.deleting ? undefined : service?.spec
 }
 
-const describeVersion = (
+export const describeVersion = (
   spec: ServiceSpec,
   replaced: ServiceSpec | undefined,
 ): Pick<Release, 'version' | 'image' | 'changes'> => ({

@@ -1,5 +1,5 @@
-// Releases up to 1.2.0 send and store reasons without a code. Only this file reads their sentences,
-// and it does not follow when one of ours is reworded.
+// Up to 1.1.0, for running hosts and stored data. Such hosts send and store reasons without a code.
+// This file reads their sentences, and does not follow when one of ours is reworded.
 
 /** The first match decides. */
 const SENTENCES = [

@@ -1,8 +1,9 @@
 // What a replica is doing, from the response of `GET /v1/hosts`. `ps`, `explain` and the dashboard
-// all show this diagnosis. The response may come from a node of an older release.
+// all show this diagnosis.
 
 import type { TaskStatus } from '../../spec/task/status.ts'
 import { taskState, UNKNOWN } from '../../spec/task/task-state.ts'
+import { servedByUnreported } from '../legacy/unreported-predecessor.ts'
 import type { HostView, ReplicaView } from '../placement-view.ts'
 
 export type ReplicaDiagnosis = {
@@ -62,13 +63,6 @@ const outOfSight: DiagnosisRule = ({ host: id, status, run }, findHost) => {
   return isUnknown ? { state: UNKNOWN, host } : undefined
 }
 
-/** An older host reports that a container serves, but describes only the one that is to replace it. */
-const servedByUnreported: DiagnosisRule = ({ host: id, status, ready }, findHost) => {
-  if (!ready || !status || status.state === 'running' || status.state === 'done') return undefined
-  const host = findHost(id)
-  return { state: 'running', host, successor: { host, status, waitingFor: status.waiting_for } }
-}
-
 /** Before an update has begun there is one status, and a wait that it reports is the new version's. */
 const awaitingUpdate: DiagnosisRule = ({ host: id, status: shared, pending }, findHost) => {
   if (!pending || shared?.state !== 'running') return undefined
@@ -88,7 +82,7 @@ const reported: DiagnosisRule = ({ host: id, status, ready, run, pending }, find
 }
 
 /** The first rule that applies decides. If none does, the replica has no container yet. */
-const DIAGNOSIS_RULES = [
+const DIAGNOSIS_RULES: readonly DiagnosisRule[] = [
   servedByPredecessor,
   outOfSight,
   servedByUnreported,

@@ -1,4 +1,4 @@
-// The response of `GET /v1/hosts`. What later releases have added is optional: older nodes omit it.
+// The response of `GET /v1/hosts`. What later versions have added is optional: older nodes omit it.
 
 import * as v from 'valibot'
 import {
@@ -18,7 +18,7 @@ export const HostSchema = v.strictObject({
   id: v.string(),
   name: v.string(),
   member: describedString("The id of the host's node."),
-  version: v.optional(describedString('Its version of Serfnode, if that is 1.7.0 or later.')),
+  version: v.optional(describedString('Its version of Serfnode. Absent for 1.1.0 and older.')),
   /**
    * `degraded`: its node works, but its engine does not answer. `missing`: unreachable, but not yet
    * for long enough that other hosts take over.

@@ -11,7 +11,7 @@ const FAILOVER = 'failover: { max_loss: 15m }'
 /** In the order in which to deal with them. */
 export const RISK_TEXTS = {
   'no-other-host': ['no other host is up', 'start one, or run: serfnode host add'],
-  'old-spec': ['deployed before Serfnode 1.6', 'run again: serfnode up'],
+  'old-spec': ['deployed with Serfnode 1.1.0 or older', 'run again: serfnode up'],
   'old-host': ['an older Serfnode on SUBJECT', 'update it with: serfnode upgrade'],
   'writable-folder': [
     'writable mount of SUBJECT',

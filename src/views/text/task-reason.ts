@@ -5,7 +5,7 @@ import type { ReportedChild } from '../node-status.ts'
 
 type Task = DeepReadonly<ReportedChild>
 
-/** Commands of 1.7 compare `ITS_RECORD`, so nodes keep sending it. */
+/** `ITS_RECORD` is a name that commands compare, and is reworded for people here. */
 export const formatWaits = (waitingFor: readonly string[]): string =>
   waitingFor.map((what) => (what === ITS_RECORD ? 'its host to start it' : what)).join(', ')
 

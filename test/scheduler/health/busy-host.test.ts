@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { IMAGE_LOCALITY_CAPABILITY } from '../../../src/spec/service/capabilities.ts'
+import { engineLabelsOf } from '../../support/host-versions.ts'
 import { diagnoseCluster } from '../../../src/views/diagnosis/cluster-diagnosis.ts'
 import { toPlacementView } from '../../../src/views/placement-view.ts'
 import { spec } from '../../runtime/replicas/fixtures.ts'
@@ -54,11 +54,8 @@ describe('a host that lacks the image', () => {
     const others = sim.hosts.filter((host) => host !== lost)
     for (const index of lacking)
       Object.assign(others[index]!, { fetching: [`image ${image} from h1`], wakeAt: 0 })
-    if (hasOlderHost) {
-      const labels = Object.entries(lost.engineLabels)
-      const older = labels.filter(([label]) => !label.endsWith(IMAGE_LOCALITY_CAPABILITY))
-      Object.assign(others[0]!, { engineLabels: Object.fromEntries(older), wakeAt: 0 })
-    }
+    if (hasOlderHost)
+      Object.assign(others[0]!, { engineLabels: engineLabelsOf('1.1.0'), wakeAt: 0 })
     sim.run(2_000)
     lost.kill()
     sim.run(30_000)

@@ -1,10 +1,9 @@
 import type { HostRoster } from '../../../cluster/secret/replace/messages.ts'
 import type { TableEntry } from '../../../cluster/store/entry.ts'
 import { hasAnnouncedLeave } from '../../../scheduler/departed-hosts.ts'
+import { replacesSecret } from '../../../scheduler/legacy/host-duties.ts'
 import { hostCodec, hostSpecCodec } from '../../../scheduler/records/kinds.ts'
 import { createStateDecoder } from '../../../scheduler/records/state-reader.ts'
-import { REMOVAL_CAPABILITY } from '../../../spec/service/capabilities.ts'
-import { advertisedCapabilities } from '../../../spec/versions/capabilities.ts'
 
 /** Reads the scheduler's table instead of its view, which may not show a removal yet. */
 export const readHostRoster = (entries: readonly TableEntry[]): HostRoster => {
@@ -14,12 +13,11 @@ export const readHostRoster = (entries: readonly TableEntry[]): HostRoster => {
   )
   const hosts = [...state.hosts].filter(([id]) => !hasAnnouncedLeave(state, id))
   return {
-    hosts: hosts.map(([id, { name, member, engineLabels }]) => ({
+    hosts: hosts.map(([id, host]) => ({
       id,
-      name,
-      member,
-      // A version that keeps removed hosts out can also replace the secret.
-      is_outdated: !advertisedCapabilities(engineLabels).includes(REMOVAL_CAPABILITY),
+      name: host.name,
+      member: host.member,
+      is_outdated: !replacesSecret(host),
     })),
     removed: [...state.hostSpecs].flatMap(([id, { removed }]) =>
       removed ? [id, removed.member] : [],

@@ -1,5 +1,6 @@
-// A spec without `networking` is legacy: its replicas share one bridge, and the node's proxy carries
-// their connections. Most clusters have none, so the code that runs them is loaded on demand.
+// Up to 1.0.0, for running hosts and stored data. A spec without `networking` is legacy: its replicas
+// share one bridge, and the node's proxy carries their connections. Most clusters have none, so the
+// code that runs them is loaded on demand.
 
 export type LegacyPath = Awaited<ReturnType<typeof loadLegacyPath>>
 

@@ -1,7 +1,8 @@
+// Up to 1.0.0, for running hosts and stored data. The legacy replicas of other hosts.
 import { replicaService } from '../../../lib/replica-key.ts'
 import type { ContainerEndpoint } from '../../../network/topology/topology.ts'
-import { hasLegacyVersion, type ServiceVersions } from '../../../spec/service/service-spec.ts'
 import type { ReplicaReport } from '../../replicas/replica-report.ts'
+import { hasLegacyVersion, type ServiceVersions } from './legacy-version.ts'
 
 /**
  * The proxy of another host that runs legacy replicas of a service, and how many of them are ready.

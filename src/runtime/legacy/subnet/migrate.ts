@@ -1,5 +1,5 @@
-// Replaces a network `serfnode` that has the subnet of version 1.1.0. Each step follows from what the
-// engine has, so the next agent continues the work of one that was killed.
+// Up to 1.1.0, for stored data. Replaces a network `serfnode` that has the outdated subnet. Each step
+// follows from what the engine has, so the next agent continues the work of one that was killed.
 
 import type { ContainerSummary, Docker } from '../../../drivers/docker/client.ts'
 import { isDockerError } from '../../../drivers/docker/errors.ts'
@@ -9,14 +9,14 @@ import { findHostSubnet } from '../../host-network/choose-subnet.ts'
 import { isNodeContainer, LABEL } from '../../labels.ts'
 import { removePortTable } from '../../ports/remove-ports.ts'
 import { ignoreNotFound } from '../../remove-container.ts'
-import { ensureHostNetwork, OUTDATED_SUBNET, type SavedHost } from '../../replicas/host-network.ts'
+import { ensureHostNetwork, type SavedHost } from '../../replicas/host-network.ts'
 import { REPLICA_NETWORK } from '../../replicas/replica-network.ts'
 import type { HostSubnet } from '../../replicas/service-addresses.ts'
 import { planMigration } from './plan-migration.ts'
 
 class MigrationError extends SerfnodeError<'busy'> {}
 
-type MigrationOptions = {
+export type MigrationOptions = {
   node: { id: string; image: string }
   hasJoined: boolean
   saved: SavedHost | undefined
@@ -41,8 +41,7 @@ export const migrateHostNetwork = async (
     hasJoined,
     savedProjects,
   })
-  if (plan.type === 'postpone')
-    return { ...outdated, problem: describeProblem([...plan.steps, RESTART_NODE]) }
+  if (plan.type === 'postpone') return withProblem(outdated, [...plan.steps, RESTART_NODE])
   if (plan.type === 'wait')
     throw new MigrationError('busy', `waiting for the node ${plan.node} to stop`, {
       retryable: true,
@@ -64,15 +63,17 @@ export const migrateHostNetwork = async (
   } catch (error) {
     if (!isRefusal(error)) throw error
     const step = `restart Docker, and with it all containers of that host, since it refused to remove it (${describeError(error)})`
-    return { ...outdated, problem: describeProblem([step]) }
+    return withProblem(outdated, [step])
   }
   return ensureHostNetwork(docker, { readSaved: async () => saved, subnet })
 }
 
 const RESTART_NODE = 'run on that host: docker restart serfnode-host'
 
-const describeProblem = (steps: readonly string[]): string =>
-  `firewall rules for private addresses do not protect the published ports, because the Docker network ${REPLICA_NETWORK} is in ${OUTDATED_SUBNET}; to replace it, ${steps.join(', then ')}`
+const withProblem = (outdated: HostSubnet, steps: readonly string[]): HostSubnet => ({
+  ...outdated,
+  problem: `firewall rules for private addresses do not protect the published ports, because the Docker network ${REPLICA_NETWORK} is in ${outdated.subnet}; to replace it, ${steps.join(', then ')}`,
+})
 
 /** The engine has answered, and the network is still there. */
 const isRefusal = (error: unknown): boolean =>

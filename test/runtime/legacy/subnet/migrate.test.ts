@@ -3,9 +3,9 @@ import { describe, test } from 'node:test'
 import type { ContainerSummary } from '../../../../src/drivers/docker/client.ts'
 import { LABEL } from '../../../../src/runtime/labels.ts'
 import { migrateHostNetwork } from '../../../../src/runtime/legacy/subnet/migrate.ts'
+import { OUTDATED_SUBNET } from '../../../../src/runtime/legacy/subnet/outdated-subnet.ts'
 import {
   ensureHostNetwork,
-  OUTDATED_SUBNET,
   readEngineHostId,
 } from '../../../../src/runtime/replicas/host-network.ts'
 import { container, createFakeEngine, ELSEWHERE, NODE } from '../../host-network/fake-engine.ts'
