@@ -8,7 +8,9 @@ import { withQuorumCode, withStuckCodes } from './reason-codes.ts'
 
 export const convertOlderAnswers = (readHosts: () => Promise<PlacementView>): AnswerConverter => ({
   response: (path, response) =>
-    path === '/v1/hosts' ? withStuckCodes(response as typeof response & PlacementView) : response,
+    path === '/v1/hosts' && 'replicas' in response
+      ? withStuckCodes(response as typeof response & PlacementView)
+      : response,
 
   failure: async (path, error) => {
     if (path === '/v1/volumes/promote' && error.failure.status === 409)
