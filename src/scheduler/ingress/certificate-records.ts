@@ -34,9 +34,9 @@ export const OrderFailureSchema = v.object({
   orderingUntil: v.optional(UnixTimeSchema),
   /** A digest of the order's settings. If present, a change of them ends the wait. */
   setup: v.optional(v.string()),
-  /** When the last failures before this order were, the newest first. Releases before 1.11 drop it. */
+  /** When the last failures before this order were, the newest first. */
   earlier: v.optional(v.array(UnixTimeSchema)),
-  /** The time of the attempt that an `up` has asked for. Releases before 1.11 wait until `retryAt`. */
+  /** The time of the attempt that an `up` has asked for. */
   requestedFor: v.optional(UnixTimeSchema),
 })
 

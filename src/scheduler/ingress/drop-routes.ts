@@ -15,7 +15,7 @@ export const concernsIngress = (table: Pick<Table, 'records'>, request: unknown)
     .records()
     .some(({ key }) => [routeCodec, acmeDnsCodec].some(({ prefix }) => key.startsWith(prefix)))
 
-/** Removes the routes and credentials of a project's removed services, also if an older host has left them. */
+/** Removes the routes and credentials of a project's removed services, whichever host has removed those. */
 export const dropUnusedRoutes = (table: Table, project: string): void => {
   const listNames = ({ prefix }: { prefix: string }): string[] =>
     table

@@ -2,9 +2,8 @@
 import type { Table } from '../../cluster/store/table.ts'
 import { stableHash } from '../../lib/hash.ts'
 import { PROXY_SERVICE } from '../../spec/ingress/system-project.ts'
-import { INGRESS_CAPABILITY } from '../../spec/service/capabilities.ts'
 import { clusterPorts } from '../../spec/service/host-ports.ts'
-import { advertisedCapabilities } from '../../spec/versions/capabilities.ts'
+import { isOlderThan } from '../../spec/versions/is-older-than.ts'
 import { hasAnnouncedLeave } from '../departed-hosts.ts'
 import { checkConstraints } from '../filters.ts'
 import { getRecord } from '../records/define-record.ts'
@@ -49,8 +48,7 @@ export const listProxies = (
   })
 }
 
-export const canRunProxy = ({ engineLabels }: HostRecord): boolean =>
-  advertisedCapabilities(engineLabels).includes(INGRESS_CAPABILITY)
+export const canRunProxy = (host: HostRecord): boolean => !isOlderThan(host, '1.9.4')
 
 const failed = (problem: string): ProxyVerdict => ({ state: 'failed', problem })
 

@@ -26,7 +26,7 @@ import { readIngressSettings } from './settings.ts'
 
 type RouteChange = ProjectSpec & {
   project: string
-  /** Absent from an older command, which changes no route. */
+  /** A request without it changes no route. */
   ingress?: unknown
   without?: readonly string[] | undefined
 }

@@ -33,7 +33,7 @@ export const readShadowedRoutes = (table: RouteTable, state: RoutedState): Shado
 
 const decoded = new WeakMap<TableEntry, unknown>()
 
-/** The record of a removed service does not count: an older host leaves it behind at `down`. */
+/** The record of a removed service does not count: it may outlast the service. */
 export const readStoredRoutes = (table: RouteTable, state: RoutedState): ServiceRoute[] => {
   const entries = [...state.services].flatMap(([key, { deleting }]) =>
     deleting ? [] : (table.get(routeCodec.key(key)) ?? []),

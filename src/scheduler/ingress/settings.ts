@@ -1,5 +1,4 @@
-// The settings of ingress are `setting/` records too. Older hosts read, hash and write only the
-// names that they know, so they pass these on untouched.
+// The settings of ingress are `setting/` records too.
 import type { Table } from '../../cluster/store/table.ts'
 import {
   type IngressSettings,

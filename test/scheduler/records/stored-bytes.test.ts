@@ -35,7 +35,7 @@ describe('the records of every kind', () => {
     }
   })
 
-  test('are stored byte for byte as release 1.2.0 stores them', () => {
+  test('are stored byte for byte as 1.9.4 stores them', () => {
     assert.deepEqual(
       entries.map(({ key, value }) => `${key} ${JSON.stringify(value)}`).sort(),
       readFileSync(join(import.meta.dirname, 'stored-bytes.txt'), 'utf8')
