@@ -3,12 +3,9 @@ import { isIPv4 } from 'node:net'
 import * as v from 'valibot'
 import { isCidr } from '../../lib/ip.ts'
 import { isProxyHash } from '../../spec/ingress/proxy-accepts.ts'
-import {
-  AddressRangeSchema,
-  RouteNameSchema,
-  RoutePathSchema,
-  RouteSchema,
-} from '../../spec/ingress/routes.ts'
+import { RouteNameSchema, RoutePathSchema } from '../../spec/ingress/route-url.ts'
+import { AddressRangeSchema } from '../../spec/ingress/route-values.ts'
+import { RouteSchema } from '../../spec/ingress/routes.ts'
 import type { ProxyInput } from './proxy-input.ts'
 
 export type ProxiedRoute = ProxyInput['routes'][number]
@@ -31,5 +28,3 @@ export const routeNames = ({ name, path, redirect_from = [] }: ProxiedRoute): st
   if (!isValidName(name) || !v.is(RoutePathSchema, path)) return []
   return name.startsWith('*') ? [name] : [name, ...redirect_from.filter(isValidName)]
 }
-
-export const isGuarded = ({ users, allow }: ProxiedRoute): boolean => Boolean(users ?? allow)

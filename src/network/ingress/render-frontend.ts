@@ -1,7 +1,8 @@
 // The rules that every request passes. They leave these variables for the backends: `name`, `visitor`,
 // `is_hidden`, `scheme`, and for redirects `http_port` and `https_port` (`:8443`, or unset).
+import { isGuarded } from '../../spec/ingress/routes.ts'
 import { HEALTH_PATH } from '../../spec/ingress/system-project.ts'
-import { isGuarded, isValidRange, isValidThumbprint } from './check-input.ts'
+import { isValidRange, isValidThumbprint } from './check-input.ts'
 import { PROXY_PORTS } from './proxy-command.ts'
 import type { ProxyInput } from './proxy-input.ts'
 import { HEADER_RULES } from './render-headers.ts'

@@ -1,7 +1,9 @@
 // A request finds its route in a map, and the route's rules are in its backends, so the number of
 // routes does not slow a request down. The variables are those of render-frontend.ts.
-import { isGuarded, isValidRoute, type ProxiedRoute, routeNames } from './check-input.ts'
-import { answer, leadingSlashRule } from './render-frontend.ts'
+import { isGuarded } from '../../spec/ingress/routes.ts'
+import { isValidRoute, type ProxiedRoute, routeNames } from './check-input.ts'
+import { answer } from './render-frontend.ts'
+import { redirect, renderRouteRules } from './route-rules.ts'
 
 /** What becomes of the requests of a URL. */
 type RouteTarget = { rules: string[]; server?: string; users?: ProxiedRoute['users'] }
@@ -57,15 +59,8 @@ const listTargets = (routes: readonly ProxiedRoute[]): [string, RouteTarget][] =
 const toServiceTarget = (route: ProxiedRoute): RouteTarget => {
   // It keeps its URL, or a shorter route would serve that without a password.
   if (!isValidRoute(route)) return { rules: [answer(503, 'This route is invalid.')] }
-  const { scheme, path, address, port, allow, users } = route
-  const rules = [
-    ...(scheme === 'https'
-      ? [`${redirect('https', '%[var(req.name)]')} unless { var(req.scheme) -m str https }`]
-      : []),
-    ...(allow ? allowRules(allow) : []),
-    ...(users ? ['http-request auth realm Restricted unless is_user'] : []),
-    ...(route.strip_path && path ? stripRules(path) : []),
-  ]
+  const { address, port, users } = route
+  const rules = renderRouteRules(route)
   return address
     ? { rules, users, server: `${address}:${port}` }
     : { rules: [...rules, answer(503, 'This service is stopped.')], users }
@@ -74,21 +69,6 @@ const toServiceTarget = (route: ProxiedRoute): RouteTarget => {
 const toRedirectTarget = ({ scheme, name }: ProxiedRoute): RouteTarget => ({
   rules: [redirect(scheme === 'http' ? 'http' : 'https', name)],
 })
-
-const redirect = (scheme: ProxiedRoute['scheme'], name: string): string =>
-  `http-request redirect code 308 location ${scheme}://${name}%[var(req.${scheme}_port)]%[pathq]`
-
-const allowRules = (ranges: readonly string[]): string[] => [
-  'acl is_allowed always_false',
-  ...ranges.map((range) => `acl is_allowed var(req.visitor) -m ip ${range}`),
-  `${answer(403, 'Your address is not allowed.')} if !is_allowed || { var(req.is_hidden) -m found }`,
-]
-
-const stripRules = (path: string): string[] => [
-  `http-request replace-path ^.{${path.length}}/*(.*) '/\\1'`,
-  leadingSlashRule(),
-  `http-request set-header x-forwarded-prefix ${path}`,
-]
 
 // The server is the router, which chooses a replica for each connection. A connection that is kept
 // would stick to a draining replica, so `pooled` reuses one only within the second that opened it.

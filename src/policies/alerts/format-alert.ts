@@ -2,6 +2,7 @@
 
 import { stripVTControlCharacters } from 'node:util'
 import type { AlertReceiver } from '../../spec/service/alert-receivers.ts'
+import type { AlertFormat } from '../../spec/service/policies.ts'
 import type { Fault } from '../../views/diagnosis/problem.ts'
 import { listStepLines } from '../../views/diagnosis/steps.ts'
 import type { AlertRecord } from './alert-records.ts'
@@ -21,7 +22,6 @@ type AlertPayload = AlertOrigin &
     time: string
   }
 
-const JSON_HEADERS = { 'content-type': 'application/json' }
 /** ntfy turns a body of more than 4,096 bytes into an attachment. */
 const MAX_LINE_LENGTH = 240
 const MAX_DETAIL_LINES = 2
@@ -54,14 +54,19 @@ export const toTestPayload = (origin: AlertOrigin, clock: number): AlertPayload 
   }
 }
 
-export const formatAlert = (
-  format: AlertReceiver['format'],
-  payload: AlertPayload,
-): AlertRequest => {
-  if (format === 'ntfy') return toNtfy(payload)
-  const body = format === 'slack' ? { text: toSlackText(payload) } : payload
-  return { headers: JSON_HEADERS, body: JSON.stringify(body) }
+const FORMATTERS: Record<AlertFormat, (payload: AlertPayload) => AlertRequest> = {
+  webhook: (payload) => toJsonRequest(payload),
+  ntfy: (payload) => toNtfy(payload),
+  slack: (payload) => toJsonRequest({ text: toSlackText(payload) }),
 }
+
+export const formatAlert = (format: AlertReceiver['format'], payload: AlertPayload): AlertRequest =>
+  FORMATTERS[format === 'heartbeat' ? 'webhook' : format](payload)
+
+const toJsonRequest = (body: object): AlertRequest => ({
+  headers: { 'content-type': 'application/json' },
+  body: JSON.stringify(body),
+})
 
 const toLabel = ({ status, severity }: AlertPayload) =>
   status === 'firing' ? (severity === 'critical' ? 'critical' : 'warning') : status

@@ -1,6 +1,7 @@
 import * as v from 'valibot'
 import { IntegerSchema, UnixTimeSchema } from '../../lib/json-schemas.ts'
-import { KeyPairSchema, RouteNameSchema } from '../../spec/ingress/routes.ts'
+import { RouteNameSchema } from '../../spec/ingress/route-url.ts'
+import { KeyPairSchema } from '../../spec/ingress/route-values.ts'
 
 /** `certificate/NAME/ID`: each issued certificate has a record, so a double order loses none. */
 export const CertificateSchema = v.object({

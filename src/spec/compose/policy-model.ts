@@ -1,4 +1,5 @@
 // The policies in `x-serfnode`, as `serfnode config` prints them.
+import type { AlertFormat } from '../service/policies.ts'
 
 export type ComposeSchedule = {
   cron: string
@@ -17,11 +18,7 @@ export type ComposeAutoscale = {
 }
 
 /** A URL is empty if its variable is. */
-export type ComposeAlerts = {
-  webhook?: string[]
-  ntfy?: string[]
-  slack?: string[]
-  heartbeat?: string[]
+export type ComposeAlerts = { [Key in AlertFormat | 'heartbeat']?: string[] } & {
   heartbeat_interval?: string
   resolve_after?: string
 }
@@ -38,16 +35,8 @@ export type ComposeStandby = {
   failover?: { max_loss: string; after?: string }
 }
 
-/** `url` has its scheme. `basic_auth` and `certificate` name secrets. */
-export type ComposeRoute = {
-  url: string
-  port?: number
-  strip_path?: boolean
-  redirect_from?: string[]
-  basic_auth?: string
-  allow?: string[]
-  certificate?: string
-}
+/** `url` has its scheme, and two keys name secrets. The others of `ROUTE_KEYS` are in their stored form. */
+export type ComposeRoute = { url: string; port?: number; basic_auth?: string; certificate?: string }
 
 export type ComposeAcmeDns = {
   provider: string

@@ -1,7 +1,7 @@
 // Of two routes that conflict, the older is served. Pure.
 import { toServiceKey } from '../../lib/replica-key.ts'
 import { findRouteConflict, listRouteNames } from './route-conflicts.ts'
-import type { Route } from './routes.ts'
+import { isGuarded, type Route } from './routes.ts'
 
 export type ServiceRoute = Route & { project: string; service: string; since: number }
 
@@ -38,7 +38,7 @@ export const resolveRoutes = (
 
 /** Without a service's guarded `/admin`, its own `/` would pass these requests on unchecked. */
 const wouldExpose = (route: ServiceRoute, loser: ServiceRoute, winner: ServiceRoute): boolean =>
-  Boolean(loser.users ?? loser.allow) &&
+  isGuarded(loser) &&
   (winner.name !== loser.name || winner.path !== loser.path) &&
   route.name === loser.name &&
   routeOwner(route) === routeOwner(loser) &&

@@ -1,8 +1,23 @@
 import { domainToASCII } from 'node:url'
 import * as v from 'valibot'
-import { type Route, RouteNameSchema, RoutePathSchema } from './routes.ts'
 
-export type RouteLocation = Pick<Route, 'scheme' | 'name' | 'path'>
+const LABEL = '[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?'
+
+/** In lower case and ASCII, without a final dot: `shop.example.com`, or `*.example.com` for one more label. */
+export const RouteNameSchema = v.pipe(
+  v.string(),
+  v.maxLength(253),
+  v.regex(new RegExp(`^(?:\\*\\.)?${LABEL}(?:\\.${LABEL})*$`)),
+)
+
+/** `/api/v1`, without a final slash. Empty for all paths. */
+export const RoutePathSchema = v.pipe(
+  v.string(),
+  v.maxLength(200),
+  v.regex(/^(?:\/(?!\.\.?(?:\/|$))[\w.~@-]+)*$/),
+)
+
+export type RouteLocation = { scheme: 'https' | 'http'; name: string; path: string }
 
 /** Reads a URL as users write it. `problem` does not repeat it. */
 export const parseRouteUrl = (text: string): RouteLocation | { problem: string } => {

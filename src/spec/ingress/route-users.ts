@@ -1,7 +1,8 @@
 // Reads the htpasswd lines of `basic_auth`. No message quotes one.
 import * as v from 'valibot'
 import { isProxyHash } from './proxy-accepts.ts'
-import { type Route, RouteUserSchema } from './routes.ts'
+import { RouteUserSchema } from './route-values.ts'
+import type { Route } from './routes.ts'
 
 type Users = NonNullable<Route['users']>
 

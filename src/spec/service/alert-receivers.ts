@@ -1,11 +1,11 @@
 import { isIP } from 'node:net'
 import { stableHash } from '../../lib/hash.ts'
-import type { AlertSettings } from './policies.ts'
+import type { AlertFormat, AlertSettings } from './policies.ts'
 
 /** A URL that gets alerts or heartbeats. Projects that name the same one share it. */
 export type AlertReceiver = {
   id: string
-  format: AlertSettings['destinations'][number]['format'] | 'heartbeat'
+  format: AlertFormat | 'heartbeat'
   url: string
   /** Safe to show. */
   name: string

@@ -41,7 +41,17 @@ export type Autoscale = v.InferOutput<typeof AutoscaleSchema>
 export const clampReplicas = (count: number, { min, max }: Autoscale): number =>
   Math.min(max, Math.max(min, count))
 
-export const ALERT_FORMATS = ['webhook', 'ntfy', 'slack'] as const
+/** The kinds of receivers, with their text in the manual. CONTRIBUTING.md has the steps for a new one. */
+export const RECEIVER_KINDS = {
+  webhook: 'Gets each alert as JSON, in a `POST`.',
+  ntfy: 'A topic of ntfy.',
+  slack:
+    'A hook that takes Slack\'s `{"text": ...}`. Discord takes that only at a URL that ends in `/slack`, so Serfnode adds this ending to a hook at `discord.com`.',
+}
+
+export type AlertFormat = keyof typeof RECEIVER_KINDS
+
+export const ALERT_FORMATS = Object.keys(RECEIVER_KINDS) as AlertFormat[]
 
 /** For each format, and for heartbeats. */
 export const MAX_ALERT_URLS = 10

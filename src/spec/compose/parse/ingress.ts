@@ -1,26 +1,24 @@
 // `ingress` and `acme_dns` in `x-serfnode`.
 import * as v from 'valibot'
 import { isMap, isSeq } from 'yaml'
-import { ipFamily, isAddress, isCidr, normalizeIp } from '../../../lib/ip.ts'
 import {
   DNS_IMAGE_PATTERN,
   DNS_PROVIDER_PATTERN,
   DnsEnvironmentSchema,
   isDnsResolver,
 } from '../../ingress/acme-dns.ts'
+import { ROUTE_KEY_LIST } from '../../ingress/route-keys.ts'
 import { parseRouteUrl } from '../../ingress/route-url.ts'
+import { mayHaveSecret } from '../../ingress/route-values.ts'
 import { routeUrl } from '../../ingress/routes.ts'
 import { setOf } from '../../keys/value-parsers.ts'
 import { transform } from '../../yaml/combinators.ts'
-import { boolean, matching, portNumber } from '../../yaml/scalars.ts'
+import { matching, portNumber } from '../../yaml/scalars.ts'
 import { Hint, listOf, scalar, shortOrLong, type ValueParser } from '../../yaml/value-parser.ts'
 import { isNull, mapEntries, report } from '../../yaml/yaml-value.ts'
 import type { ComposeAcmeDns, ComposeRoute } from '../policy-model.ts'
 import type { ParseContext } from './context.ts'
 import { struct, unlessBlank, variables } from './values.ts'
-
-/** A login or a query. */
-const mayHaveSecret = (text: string): boolean => /[@?]/.test(text)
 
 const url = scalar({
   expected: 'a name with an optional path, such as shop.example.com/api',
@@ -31,52 +29,17 @@ const url = scalar({
   },
 })
 
-const name = scalar({
-  expected: 'a name such as www.example.com',
-  secret: mayHaveSecret,
-  parse: (text) => {
-    const parsed = parseRouteUrl(text)
-    if ('problem' in parsed) return new Hint(parsed.problem)
-    return parsed.path === '' ? parsed.name : new Hint('remove the path')
-  },
-})
-
-const range = scalar({
-  expected: 'an address or a range, such as 192.168.1.0/24',
-  parse: (text) => {
-    const cidr = isAddress(text) ? `${text}/${ipFamily(text) === 4 ? 32 : 128}` : text
-    return isCidr(cidr) ? normalizeIp(cidr) : undefined
-  },
-})
-
-const SECRET_NAME = /^[\w.-]+$/
-
-const secretName = scalar({
-  expected: 'the name of an entry of the top-level secrets',
-  schema: { type: ['string', 'number'], pattern: SECRET_NAME.source },
-  secret: true,
-  parse: (text) => (SECRET_NAME.test(text) ? text : undefined),
-})
+const keyParsers = Object.fromEntries(ROUTE_KEY_LIST.map((key) => [key.writtenAs, key.parser]))
 
 const routeFields = shortOrLong<ComposeRoute>(
   transform(url, (text) => ({ url: text })),
-  struct<ComposeRoute>(
-    {
-      url,
-      port: portNumber(1),
-      strip_path: boolean,
-      redirect_from: setOf(name),
-      basic_auth: secretName,
-      allow: setOf(range),
-      certificate: secretName,
-    },
-    { required: ['url'] },
-  ),
+  struct<Pick<ComposeRoute, 'url' | 'port'>>(
+{ url, port: portNumber(1), ...keyParsers }, { required: ['url'] }),
 )
 
 /** Elsewhere an empty key counts as absent, which here would open the route to everyone. */
 const route = transform(routeFields, (parsed, at) => {
-  const guards = mapEntries(at)?.filter(({ key }) => key === 'allow' || key === 'basic_auth')
+  const guards = mapEntries(at)?.filter(({ key }) => ROUTE_KEY_LIST.some(({ writtenAs, isGuard }) => isGuard && writtenAs === key))
   const empty = guards?.find(
     ({ value }) => isNull(value) || (isSeq(value.node) && value.node.items.length === 0),
   )

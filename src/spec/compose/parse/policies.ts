@@ -2,7 +2,7 @@
 import { isMap, isSeq } from 'yaml'
 import { isTimeZone, parseCron } from '../../../lib/cron.ts'
 import { describeError } from '../../../lib/errors.ts'
-import { isHttpUrl, MAX_ALERT_URLS } from '../../service/policies.ts'
+import { ALERT_FORMATS, type AlertFormat, isHttpUrl, MAX_ALERT_URLS } from '../../service/policies.ts'
 import { MAX_REPLICAS } from '../../service/service-spec.ts'
 import { integer, transform } from '../../yaml/combinators.ts'
 import type { ConfigProblem } from '../../yaml/config-error.ts'
@@ -102,10 +102,10 @@ const urls = transform(listOf(url, { allowSingle: true }), (list, at) =>
   list.length > MAX_ALERT_URLS ? report(at, `expected ${MAX_ALERT_URLS} URLs at most`) : list,
 )
 
+const receivers = Object.fromEntries(ALERT_FORMATS.map((format) => [format, urls]))
+
 const alertFields = struct<ComposeAlerts>({
-  webhook: urls,
-  ntfy: urls,
-  slack: urls,
+  ...(receivers as Record<AlertFormat, typeof urls>),
   heartbeat: urls,
   heartbeat_interval: durationBetween('1s', '24h'),
   resolve_after: durationBetween('1s', '1h'),

@@ -1,3 +1,4 @@
+import { ROUTE_KEY_LIST } from '../../../ingress/route-keys.ts'
 import type { SettingDocs } from '../key-doc.ts'
 
 export const INGRESS_DOCS: SettingDocs = {
@@ -29,32 +30,7 @@ services:
         meaning:
           'The port at which the containers serve HTTP/1.1. If the service has no health check, only its routed ports decide whether a replica is ready.',
       },
-      strip_path: {
-        default: '`false`',
-        meaning:
-          "Removes the route's path from each request, and sends it in the header `X-Forwarded-Prefix`.",
-      },
-      redirect_from: {
-        type: 'name, or a list of up to 20',
-        meaning:
-          'Other names, such as `www.example.com`. Each gets a certificate, and redirects to this name with a 308. A wildcard `url` cannot have them.',
-      },
-      basic_auth: {
-        type: 'name of a top-level secret',
-        meaning:
-          'Asks visitors for a password. The secret has one line of `NAME:HASH` for each user.',
-      },
-      allow: {
-        type: 'address or range, or a list of up to 200',
-        default: 'everyone',
-        meaning: 'Admits only these visitors. Others get a 403.',
-      },
-      certificate: {
-        type: 'name of a top-level secret',
-        default: 'an automatic certificate',
-        meaning:
-          'Your own certificate. The secret has the chain and its unencrypted key, in PEM. It serves all paths of the name.',
-      },
+      ...Object.fromEntries(ROUTE_KEY_LIST.map(({ writtenAs, doc }) => [writtenAs, doc])),
     },
     notes: ['An empty `allow` or `basic_auth` is an error, because it would admit everyone.'],
     guide: ['HTTPS', 'deploy/https.md'],

@@ -1,4 +1,4 @@
-import { MAX_ALERT_URLS } from '../../../service/policies.ts'
+import { ALERT_FORMATS, MAX_ALERT_URLS, RECEIVER_KINDS } from '../../../service/policies.ts'
 import type { SettingDocs } from '../key-doc.ts'
 
 const URLS = `URL, or a list of up to ${MAX_ALERT_URLS}`
@@ -86,13 +86,7 @@ services:
   web:
     image: my_web`,
     keys: {
-      ntfy: { type: URLS, meaning: 'A topic of ntfy.' },
-      slack: {
-        type: URLS,
-        meaning:
-          'A hook that takes Slack\'s `{"text": ...}`. Discord takes that only at a URL that ends in `/slack`, so Serfnode adds this ending to a hook at `discord.com`.',
-      },
-      webhook: { type: URLS, meaning: 'Gets each alert as JSON, in a `POST`.' },
+      ...Object.fromEntries(ALERT_FORMATS.toSorted().map((kind) => [kind, { type: URLS, meaning: RECEIVER_KINDS[kind] }])),
       heartbeat: {
         type: URLS,
         meaning:
