@@ -14,6 +14,7 @@ import { ServiceSpecSchema } from '../spec/service/service-spec.ts'
 import { TolerantTaskStatusSchema } from '../spec/task/status.ts'
 import { STORED_HEALTH_ENTRIES } from './health/records.ts'
 import { RunTriggerSchema } from './policy-records.ts'
+import { LaterValueSchema } from './records/unknown-content.ts'
 
 export const STORED_PHASES = {
   pending: 'new',
@@ -62,7 +63,8 @@ export const isServiceTombstone = (stored: unknown): boolean =>
   v.is(StoredServiceTombstoneSchema, stored)
 
 const StoredClaimSchema = v.object({
-  phase: v.picklist(Object.values(STORED_PHASES)),
+  /** One of `STORED_PHASES`, or that of a later version. */
+  phase: LaterValueSchema,
   born: FiniteNumberSchema,
   why: v.string(),
   wish: FiniteNumberSchema,

@@ -11,6 +11,7 @@ import type { ProxyInput } from './proxy-input.ts'
 export type ProxiedRoute = ProxyInput['routes'][number]
 
 export const isValidRoute = (route: ProxiedRoute): boolean =>
+  route.unknown === undefined &&
   (route.address === undefined || isIPv4(route.address)) &&
   (route.allow ?? []).every(isValidRange) &&
   (route.users ?? []).every(({ hash }) => isProxyHash(hash)) &&

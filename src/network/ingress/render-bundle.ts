@@ -22,7 +22,12 @@ export const renderProxyBundle = (input: ProxyInput): string => {
 export const listRefused = ({ routes, certificates }: ProxyInput): string[] => [
   ...routes
     .filter((route) => !isValidRoute(route))
-    .map((route) => `a route of ${routeNames(route)[0] ?? 'an unknown name'} is invalid`),
+    .map((route) => {
+      const subject = `a route of ${routeNames(route)[0] ?? 'an unknown name'}`
+      return route.unknown
+        ? `${subject} answers 503, because this host's Serfnode is too old for its ${route.unknown}; run: serfnode upgrade`
+        : `${subject} is invalid`
+    }),
   ...renderCertificates(certificates).refused.map(
     (name) => `the certificate of ${name} is damaged, too weak, or not that of its key`,
   ),

@@ -51,7 +51,11 @@ const listTargets = (routes: readonly ProxiedRoute[]): [string, RouteTarget][] =
   for (const route of routes) {
     const [name, ...others] = routeNames(route)
     if (name) served.push([`${name}${route.path}/`, toServiceTarget(route)])
-    for (const other of others) redirected.push([`${other}/`, toRedirectTarget(route)])
+    for (const other of others)
+      redirected.push([
+        `${other}/`,
+        route.unknown ? toServiceTarget(route) : toRedirectTarget(route),
+      ])
   }
   return [...new Map([...served, ...redirected].reverse())].sort(([a], [b]) => (a < b ? 1 : -1))
 }

@@ -13,6 +13,16 @@ export const setAlertSettings = (table: Table, project: string, settings?: Alert
     settings && hasReceivers(settings) ? settings : undefined,
   )
 
+/** One for each project with receivers that this host does not understand, in the form of `GET /v1/alerts`. */
+export const listSkippedReceivers = (table: Pick<Table, 'records'>) =>
+  table.records().flatMap(({ key, value }) => {
+    const { prefix, findUnknown } = alertSettingsCodec
+    const unknown = key.startsWith(prefix) && findUnknown(value)
+    if (!unknown) return []
+    const error = `this host skips it, because its Serfnode is too old for its ${unknown}; run: serfnode upgrade`
+    return { name: 'unknown receiver', projects: [key.slice(prefix.length)], error }
+  })
+
 export const readAlertSettings = (
   table: Pick<Table, 'get'>,
   state: ClusterState,

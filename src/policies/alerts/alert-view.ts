@@ -2,6 +2,7 @@ import type { Table } from '../../cluster/store/table.ts'
 import type { AlertReceiver } from '../../spec/service/alert-receivers.ts'
 import type { ClusterProblem } from '../../views/diagnosis/problem.ts'
 import { readAlertRecords, readReceiverError } from './alert-records.ts'
+import { listSkippedReceivers } from './alert-settings.ts'
 
 /** The response of `GET /v1/alerts`. */
 export const toAlertsView = (
@@ -28,10 +29,13 @@ export const toAlertsView = (
         ...(record && { sent: new Date(record.openedAt).toISOString() }),
       }
     }),
-    receivers: receivers.map(({ id, name, projects }) => ({
-      name,
-      projects,
-      error: readReceiverError(table, id),
-    })),
+    receivers: [
+      ...receivers.map(({ id, name, projects }) => ({
+        name,
+        projects,
+        error: readReceiverError(table, id),
+      })),
+      ...listSkippedReceivers(table),
+    ],
   }
 }

@@ -54,5 +54,16 @@ export type AcmeAccount = v.InferOutput<typeof AcmeAccountSchema>
 /** `acme-budget/cluster`: a token bucket for new orders, as the time at which it is full again. */
 export const OrderBudgetSchema = v.object({ fullAt: UnixTimeSchema })
 
+/** `local-authority/ID`: a root for local names and its key, both in PEM. */
+export const LocalAuthoritySchema = v.object({
+  root: v.string(),
+  key: v.string(),
+  createdAt: UnixTimeSchema,
+  secretId: v.optional(v.string()),
+})
+
+/** `retired-key/ID`: a former key of the ACME account, which the authority at `directory` may still accept. */
+export const RetiredKeySchema = v.object({ key: v.string(), directory: v.string() })
+
 /** The name of the only account and the only budget. */
 export const CLUSTER_RECORD = 'cluster'

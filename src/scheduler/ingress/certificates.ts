@@ -1,6 +1,5 @@
 // Which certificate each routed name is served with, and what state that is in.
 import { X509Certificate } from 'node:crypto'
-import type { TableEntry } from '../../cluster/store/entry.ts'
 import type { Table } from '../../cluster/store/table.ts'
 import { toThumbprint } from '../../lib/jws.ts'
 import { isLocalName, type KeyPair, type Route } from '../../spec/ingress/routes.ts'
@@ -115,13 +114,8 @@ export const issueTime = ({
   notBefore,
 }: Pick<Certificate, 'issuedAt' | 'notBefore'>): number => issuedAt ?? notBefore
 
-const decoded = new WeakMap<TableEntry, unknown>()
-
 export const listCertificates = (table: Pick<Table, 'records'>): StoredCertificate[] =>
-  [...readRecords(table.records(), certificateCodec, decoded)].map(([id, each]) => ({
-    ...each,
-    id,
-  }))
+  [...readRecords(table.records(), certificateCodec)].map(([id, each]) => ({ ...each, id }))
 
 const toStatus = (
   { route, issuer, issued: [served], failure }: HttpsName,

@@ -37,7 +37,10 @@ export const previewRoutes = (
   state: ClusterState,
   { project, services, ingress, without }: RouteChange,
 ) => {
-  const request = parseRequest(ingress ?? { routes: {}, acme_dns: readAcmeDns(table, project) })
+  const request: IngressRequest =
+    ingress === undefined || ingress === null
+      ? { routes: {}, acme_dns: readAcmeDns(table, project) }
+      : parseRequest(ingress)
   const [stored, settings, nowMs] = [
     readStoredRoutes(table, state),
     readIngressSettings(table),

@@ -23,3 +23,11 @@ export const ProxyReportSchema = v.object({
   /** Why it has not loaded the current ones. */
   problem: v.optional(v.string()),
 })
+
+/** `floating/HOST`: what the script of the floating address sees there. `other` answers for it. */
+export const FloatingReportSchema = v.object({
+  address: v.string(),
+  state: v.string(),
+  mac: v.string(),
+  other: v.optional(v.pipe(v.string(), v.regex(/^[\da-f:]{17}$/))),
+})

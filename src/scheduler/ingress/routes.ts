@@ -1,6 +1,5 @@
 // The `route/` records. `up` refuses routes that conflict, but both sides of a partition may have
 // stored one. Every host then serves the older.
-import type { TableEntry } from '../../cluster/store/entry.ts'
 import type { Table } from '../../cluster/store/table.ts'
 import { splitServiceKey } from '../../lib/replica-key.ts'
 import {
@@ -31,14 +30,12 @@ export const readRoutes = (table: RouteTable, state: RoutedState): ServiceRoute[
 export const readShadowedRoutes = (table: RouteTable, state: RoutedState): ShadowedRoute[] =>
   resolveRoutes(readStoredRoutes(table, state)).shadowed
 
-const decoded = new WeakMap<TableEntry, unknown>()
-
 /** The record of a removed service does not count: it may outlast the service. */
 export const readStoredRoutes = (table: RouteTable, state: RoutedState): ServiceRoute[] => {
   const entries = [...state.services].flatMap(([key, { deleting }]) =>
     deleting ? [] : (table.get(routeCodec.key(key)) ?? []),
   )
-  return [...readRecords(entries, routeCodec, decoded)].flatMap(([key, { routes }]) => {
+  return [...readRecords(entries, routeCodec)].flatMap(([key, { routes }]) => {
     const [project, service] = splitServiceKey(key)
     const version = findServingVersion(key, state)
     return routes.map(({ earlierPorts, ...route }) => ({

@@ -1,15 +1,15 @@
 // Declares, reads and writes one kind of record. Values are checked and not parsed, so fields that
-// this release does not know pass through. An invalid record counts as absent.
+// this version does not know pass through. An invalid record counts as absent.
 import { isDeepStrictEqual } from 'node:util'
-import * as v from 'valibot'
+import type * as v from 'valibot'
 import type { TableEntry } from '../../cluster/store/entry.ts'
 import type { Table } from '../../cluster/store/table.ts'
 import type { Fields } from './stored-names.ts'
+import { applyRule, findUnknown, fitsSchema, type UnknownContentRule } from './unknown-content.ts'
 
-/** How the table keeps and repairs the records of a kind. */
+/** How hosts read, keep and repair the records of a kind. */
 type RecordRules = {
-  /** The first segment of their keys. The rest is a record's name. */
-  prefix: `${string}/`
+  onUnknown: UnknownContentRule
   /** They are dropped after the table's retention period. */
   isTransient?: boolean
   /** The value says only that the record was removed. */
@@ -22,46 +22,60 @@ type RecordRules = {
 
 type RecordDefinition<Value> = RecordRules & {
   acceptsName?(name: string, value: NoInfer<Value>): boolean
-} & (
-    | { schema: v.GenericSchema<unknown, Value>; convert?: never; dropInvalidParts?: never }
-    | {
-        /** In the stored names. */
-        schema: v.GenericSchema
-        /** Exchanges stored and in-memory names, in both directions. */
-        convert(fields: Fields): Fields
-        dropInvalidParts?(decoded: Fields): Fields
-      }
-  )
+  /** Exchanges stored and in-memory names, in both directions. */
+  convert?(fields: Fields): Fields
+  dropInvalidParts?(decoded: Fields): Fields
+}
 
 export type RecordCodec<Decoded, Encodable = Decoded> = RecordRules & {
+  prefix: `${string}/`
   key(name: string): string
-  /** Undefined if the stored value is invalid. */
+  /** With all its unknown content. Undefined if the stored value is invalid. */
   decode(stored: unknown): Decoded | undefined
-  /** Like `decode`, and also checks the name. */
+  /** Whether `decode` takes the value, and the name fits it. */
+  isValid(entry: TableEntry): boolean
+  /** What the host acts on, after `onUnknown`. It keeps its identity until the record changes. */
   decodeEntry(entry: TableEntry): Decoded | undefined
+  /** For a message: the first key of a stored value that this version does not understand. */
+  findUnknown(stored: unknown): string | undefined
   encode(value: Encodable): unknown
 }
 
+/** For a schema that has the stored names, or checks only a part of `Decoded`. */
+export const decodedAs = <Decoded>(schema: v.GenericSchema) =>
+  schema as v.GenericSchema<unknown, Decoded>
+
 const unchanged = (fields: Fields): Fields => fields
 
-export const defineRecord = <Decoded, Encodable = Decoded>({
-  schema,
-  convert = unchanged,
-  dropInvalidParts = unchanged,
-  acceptsName = () => true,
-  ...rules
-}: RecordDefinition<Decoded>): RecordCodec<Decoded, Encodable> => {
+/** `prefix` is the first segment of the keys. The rest is a record's name. */
+export const defineRecord = <Decoded, Encodable = Decoded>(
+  prefix: `${string}/`,
+  schema: v.GenericSchema<unknown, Decoded>,
+  definition: RecordDefinition<Decoded>,
+): RecordCodec<Decoded, Encodable> => {
+  const { convert = unchanged, dropInvalidParts = unchanged, acceptsName, ...rules } = definition
   const decode = (stored: unknown) =>
-    v.is(schema, stored) ? (dropInvalidParts(convert(stored as Fields)) as Decoded) : undefined
+    fitsSchema(schema, stored)
+      ? (dropInvalidParts(convert(stored as Fields)) as Decoded)
+      : undefined
+  const decodeNamed = (key: string, stored: unknown) => {
+    const decoded = decode(stored)
+    const name = key.slice(prefix.length)
+    return decoded !== undefined && acceptsName?.(name, decoded) !== false ? decoded : undefined
+  }
+  const cache = new WeakMap<TableEntry, Decoded | undefined>()
   return {
     ...rules,
-    key: (name) => `${rules.prefix}${name}`,
+    prefix,
+    key: (name) => `${prefix}${name}`,
     decode,
-    decodeEntry: ({ key, value }) => {
-      const decoded = decode(value)
-      const name = key.slice(rules.prefix.length)
-      return decoded !== undefined && acceptsName(name, decoded) ? decoded : undefined
+    isValid: ({ key, value }) => decodeNamed(key, value) !== undefined,
+    decodeEntry: (entry) => {
+      if (!cache.has(entry))
+        cache.set(entry, decodeNamed(entry.key, applyRule(rules.onUnknown, schema, entry.value)))
+      return cache.get(entry)
     },
+    findUnknown: (stored) => findUnknown(schema, stored),
     encode: (value) => convert(value as Fields),
   }
 }
@@ -75,17 +89,14 @@ export const getRecord = <Decoded>(
   return entry && codec.decodeEntry(entry)
 }
 
-/** The records of one kind by name. `cache` has the entries that were decoded before. */
+/** The records of one kind by name. */
 export const readRecords = <Decoded>(
   entries: readonly TableEntry[],
   { prefix, decodeEntry }: RecordCodec<Decoded, never>,
-  cache = new WeakMap<TableEntry, unknown>(),
 ): Map<string, Decoded> => {
   const records = new Map<string, Decoded>()
   for (const entry of entries) {
-    if (!entry.key.startsWith(prefix)) continue
-    if (!cache.has(entry)) cache.set(entry, decodeEntry(entry))
-    const decoded = cache.get(entry) as Decoded | undefined
+    const decoded = entry.key.startsWith(prefix) ? decodeEntry(entry) : undefined
     if (decoded !== undefined) records.set(entry.key.slice(prefix.length), decoded)
   }
   return records

@@ -5,7 +5,7 @@ import { isServiceKey } from '../../spec/service/schema.ts'
 import { withScheduledRuns } from '../jobs/scheduled-runs.ts'
 import { isHistoryEntry, toHistories } from '../releases/history-codec.ts'
 import type { ClusterState, VersionVector } from '../state.ts'
-import { type RecordCodec, readRecords } from './define-record.ts'
+import { readRecords } from './define-record.ts'
 import {
   autoscaleCodec,
   conversionCodec,
@@ -28,7 +28,6 @@ import {
 
 /** Returns a function that decodes the table. It looks at the tombstones only when they have changed. */
 export const createStateReader = (table: Pick<Table, 'records' | 'tombstones'>) => {
-  const decodeState = createStateDecoder()
   let tombstones = table.tombstones()
   let deletedProjects = listProjects(tombstones)
 
@@ -50,49 +49,43 @@ const listProjects = (entries: readonly TableEntry[]): Set<string> => {
   return new Set(serviceKeys.filter(isServiceKey).map(projectOfKey))
 }
 
-/**
- * Returns a function that decodes a whole table. An invalid record counts as absent. Each entry is
- * decoded once, so an unchanged record keeps its identity, which callers use to detect changes.
- */
-export const createStateDecoder = () => {
-  const cache = new WeakMap<TableEntry, unknown>()
-  const decodeAll = <Decoded>(entries: readonly TableEntry[], codec: RecordCodec<Decoded, never>) =>
-    readRecords(entries, codec, cache)
+/** Returns a function that decodes a whole table. An invalid record counts as absent. */
+export const createStateDecoder = () => decodeState
 
-  return (entries: readonly TableEntry[]): ClusterState => {
-    // Sorted, so that every host iterates in the same order and reaches the same decisions.
-    const sorted = entries
-      .filter((entry) => !isHistoryEntry(entry))
-      .sort((a, b) => (a.key < b.key ? -1 : 1))
-    const { prefix } = serviceCodec
-    const services = sorted.filter(
-      ({ key }) => key.startsWith(prefix) && isServiceKey(key.slice(prefix.length)),
-    )
-    const hostSpecs = decodeAll(sorted, hostSpecCodec)
-    // A host that had not heard of a removal may have passed on a newer record of the removed one.
-    const hosts = [...decodeAll(sorted, hostCodec)].filter(([id]) => !hostSpecs.get(id)?.removed)
-    const schedules = decodeAll(sorted, scheduleCodec)
-    return {
-      services: withScheduledRuns(decodeAll(services, serviceCodec), schedules),
-      projects: listProjects(services),
-      hosts: new Map(hosts),
-      hostSpecs,
-      moves: decodeAll(sorted, moveCodec),
-      notices: decodeAll(sorted, noticeCodec),
-      runLogs: decodeAll(sorted, runLogCodec),
-      volumes: decodeAll(sorted, volumeCodec),
-      custody: {
-        handovers: [...decodeAll(sorted, handoverCodec).values()],
-        done: new Set(decodeAll(sorted, handoverDoneCodec).keys()),
-        hosts: decodeAll(sorted, custodyCodec),
-        protections: decodeAll(sorted, protectionCodec),
-        conversions: decodeAll(sorted, conversionCodec),
-      },
-      schedules,
-      autoscalers: decodeAll(sorted, autoscaleCodec),
-      routes: decodeAll(sorted, routeCodec),
-      histories: toHistories(decodeAll(entries, releaseCodec), decodeAll(entries, keptSpecCodec)),
-    }
+/** An unchanged record keeps its identity, which callers use to detect changes. */
+const decodeState = (entries: readonly TableEntry[]): ClusterState => {
+  // Sorted, so that every host iterates in the same order and reaches the same decisions.
+  const sorted = entries
+    .filter((entry) => !isHistoryEntry(entry))
+    .sort((a, b) => (a.key < b.key ? -1 : 1))
+  const { prefix } = serviceCodec
+  const services = sorted.filter(
+    ({ key }) => key.startsWith(prefix) && isServiceKey(key.slice(prefix.length)),
+  )
+  const hostSpecs = readRecords(sorted, hostSpecCodec)
+  // A host that had not heard of a removal may have passed on a newer record of the removed one.
+  const hosts = [...readRecords(sorted, hostCodec)].filter(([id]) => !hostSpecs.get(id)?.removed)
+  const schedules = readRecords(sorted, scheduleCodec)
+  return {
+    services: withScheduledRuns(readRecords(services, serviceCodec), schedules),
+    projects: listProjects(services),
+    hosts: new Map(hosts),
+    hostSpecs,
+    moves: readRecords(sorted, moveCodec),
+    notices: readRecords(sorted, noticeCodec),
+    runLogs: readRecords(sorted, runLogCodec),
+    volumes: readRecords(sorted, volumeCodec),
+    custody: {
+      handovers: [...readRecords(sorted, handoverCodec).values()],
+      done: new Set(readRecords(sorted, handoverDoneCodec).keys()),
+      hosts: readRecords(sorted, custodyCodec),
+      protections: readRecords(sorted, protectionCodec),
+      conversions: readRecords(sorted, conversionCodec),
+    },
+    schedules,
+    autoscalers: readRecords(sorted, autoscaleCodec),
+    routes: readRecords(sorted, routeCodec),
+    histories: toHistories(readRecords(entries, releaseCodec), readRecords(entries, keptSpecCodec)),
   }
 }
 

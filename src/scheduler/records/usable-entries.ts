@@ -24,12 +24,12 @@ export const keepUsableEntries: EntryFilter = (entries, isIntact) => {
   )
 }
 
-/** A kind of record that this release does not know is passed on. */
+/** A kind of record that this version does not know is passed on. */
 const isValid = (entry: TableEntry): boolean => {
   const { key, value } = entry
   const kind = findKind(key)
   if (!kind || kind.isKeptIfInvalid || value === undefined || kind.isTombstone?.(value)) return true
-  return kind.decodeEntry(entry) !== undefined
+  return kind.isValid(entry)
 }
 
 const listClaimedServices = ({ key, value }: TableEntry): string[] => {

@@ -4,12 +4,12 @@ import { dictionary, readonlyArray } from '../../lib/json-schemas.ts'
 import { AcmeDnsSchema } from './acme-dns.ts'
 import { RouteSchema } from './routes.ts'
 
-/** Strict, because a key that this release does not know may be meant to keep visitors out. */
+/** Strict, because a key that this version does not know may be meant to keep visitors out. */
 export const IngressRequestSchema = v.strictObject({
   /** By service. Those of other services stay. */
   routes: dictionary(readonlyArray(v.strictObject(RouteSchema.entries))),
   /** Absent: the project has none. */
-  acme_dns: v.optional(AcmeDnsSchema),
+  acme_dns: v.optional(v.strictObject(AcmeDnsSchema.entries)),
 })
 
 export type IngressRequest = v.InferOutput<typeof IngressRequestSchema>

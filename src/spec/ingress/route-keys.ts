@@ -64,7 +64,8 @@ export const ROUTE_KEYS = {
     isGuard: true,
     doc: {
       type: 'name of a top-level secret',
-      meaning: 'Asks visitors for a password. The secret has one line of `NAME:HASH` for each user.',
+      meaning:
+        'Asks visitors for a password. The secret has one line of `NAME:HASH` for each user.',
     },
   }),
   allow: routeKey({

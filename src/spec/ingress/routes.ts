@@ -18,18 +18,24 @@ export const RouteSchema = v.object({
   ...keyEntries,
 })
 
-export type Route = v.InferOutput<typeof RouteSchema>
+export type Route = v.InferOutput<typeof RouteSchema> & {
+  /** A key of its record that this version does not understand. The route then answers 503. */
+  unknown?: string
+}
 
 export type KeyPair = NonNullable<Route['certificate']>
 
+/** An unknown key may be a guard. */
 export const isGuarded = (route: Route): boolean =>
-  ROUTE_KEY_LIST.some(({ name, isGuard }) => isGuard && route[name])
+  route.unknown !== undefined || ROUTE_KEY_LIST.some(({ name, isGuard }) => isGuard && route[name])
 
-/** For the plan of `up`: a text for each key of `ROUTE_KEYS` that the route has. */
-export const describeRouteKeys = (route: Route): string[] =>
-  ROUTE_KEY_LIST.flatMap(({ name, describe }) =>
+/** For the plan of `up`: a text for each key of the route besides `url` and `port`. */
+export const describeRouteKeys = (route: Route): string[] => [
+  ...ROUTE_KEY_LIST.flatMap(({ name, describe }) =>
     route[name] === undefined || route[name] === false ? [] : describe(route[name]),
-  )
+  ),
+  ...(route.unknown ? [`${route.unknown} of a newer Serfnode`] : []),
+]
 
 /** A route without its secrets is identified by this: `https://shop.example.com/api`. */
 export const routeUrl = ({ scheme, name, path }: Pick<Route, 'scheme' | 'name' | 'path'>): string =>

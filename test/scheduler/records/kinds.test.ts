@@ -96,12 +96,12 @@ describe('the record codec', () => {
     }
   })
 
-  test('rejects arrays for objects, infinite numbers and in-memory phase names', () => {
+  test('rejects arrays for objects and infinite numbers, and mistakes no phase for ours by its in-memory name', () => {
     assert.equal(hostSpecCodec.decode([]), undefined)
     assert.equal(hostSpecCodec.decode({ labels: [] }), undefined)
     assert.equal(moveCodec.decode(JSON.parse('{"born":1e999,"to":"h2"}')), undefined)
     const claims = { 'shop/web/1': { ...CLAIM, phase: 'active' } }
-    assert.equal(hostCodec.decode({ ...HOST, claims }), undefined)
+    assert.notEqual(hostCodec.decode({ ...HOST, claims })!.claims['shop/web/1']!.phase, 'active')
   })
 
   test('treats a tombstone as no service, but keeps its project and version vector', () => {

@@ -34,12 +34,16 @@ const keyParsers = Object.fromEntries(ROUTE_KEY_LIST.map((key) => [key.writtenAs
 const routeFields = shortOrLong<ComposeRoute>(
   transform(url, (text) => ({ url: text })),
   struct<Pick<ComposeRoute, 'url' | 'port'>>(
-{ url, port: portNumber(1), ...keyParsers }, { required: ['url'] }),
+    { url, port: portNumber(1), ...keyParsers },
+    { required: ['url'] },
+  ),
 )
 
 /** Elsewhere an empty key counts as absent, which here would open the route to everyone. */
 const route = transform(routeFields, (parsed, at) => {
-  const guards = mapEntries(at)?.filter(({ key }) => ROUTE_KEY_LIST.some(({ writtenAs, isGuard }) => isGuard && writtenAs === key))
+  const guards = mapEntries(at)?.filter(({ key }) =>
+    ROUTE_KEY_LIST.some(({ writtenAs, isGuard }) => isGuard && writtenAs === key),
+  )
   const empty = guards?.find(
     ({ value }) => isNull(value) || (isSeq(value.node) && value.node.items.length === 0),
   )

@@ -2,7 +2,12 @@
 import { isMap, isSeq } from 'yaml'
 import { isTimeZone, parseCron } from '../../../lib/cron.ts'
 import { describeError } from '../../../lib/errors.ts'
-import { ALERT_FORMATS, type AlertFormat, isHttpUrl, MAX_ALERT_URLS } from '../../service/policies.ts'
+import {
+  ALERT_FORMATS,
+  type AlertFormat,
+  isHttpUrl,
+  MAX_ALERT_URLS,
+} from '../../service/policies.ts'
 import { MAX_REPLICAS } from '../../service/service-spec.ts'
 import { integer, transform } from '../../yaml/combinators.ts'
 import type { ConfigProblem } from '../../yaml/config-error.ts'

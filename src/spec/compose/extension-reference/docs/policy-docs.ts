@@ -86,7 +86,12 @@ services:
   web:
     image: my_web`,
     keys: {
-      ...Object.fromEntries(ALERT_FORMATS.toSorted().map((kind) => [kind, { type: URLS, meaning: RECEIVER_KINDS[kind] }])),
+      ...Object.fromEntries(
+        ALERT_FORMATS.toSorted().map((kind) => [
+          kind,
+          { type: URLS, meaning: RECEIVER_KINDS[kind] },
+        ]),
+      ),
       heartbeat: {
         type: URLS,
         meaning:
