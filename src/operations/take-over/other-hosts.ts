@@ -10,7 +10,7 @@ import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { OperationContext } from '../context.ts'
 import type { ClusterConnection } from '../images/cluster-images.ts'
 import { isJournal } from './compose-containers.ts'
-import { hasComposeProject } from './decide-take-over.ts'
+import { hasComposeProject } from './check-take-over.ts'
 
 type Search = {
   project: LoadedProject

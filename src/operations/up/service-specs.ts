@@ -56,7 +56,7 @@ export const buildServiceSpecs = async (
   const specs = Object.fromEntries(drafts.map(({ name, spec }) => [name, spec]))
   await warnOfLinks([...readPaths], loaded, deps)
 
-  const { prepareMounts } = await import('../mounts/prepare-mounts.ts')
+  const { prepareMounts } = await import('../mounts/observe-mounts.ts')
   const { host, cluster } = await deps.node
   const isLocalEngine = (await resolveEngineAddress(deps.context)).type === 'unix'
   const engines = toHostEngines(host, cluster)

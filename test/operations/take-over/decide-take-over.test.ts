@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { requireProject } from '../../../src/operations/project/find-project.ts'
-import { decideTakeOver } from '../../../src/operations/take-over/decide-take-over.ts'
+import { decideTakeOver } from '../../../src/operations/take-over/check-take-over.ts'
 import type { UpOptions } from '../../../src/operations/up/options.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
 import { createStockedHost, serviceView } from '../../cli/stocked-host.ts'
