@@ -3,10 +3,10 @@ import { printable } from '../../lib/terminal/printable.ts'
 import { recordPlannedChange } from '../../lib/terminal/resource-change.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { warnOfMisplacement } from '../../operations/project/outcome.ts'
-import { planUp } from '../../operations/up/observe/dry-run-means.ts'
 import type { UpOptions } from '../../operations/up/options.ts'
 import { describePlan, listPlanNotes } from '../../operations/up/plan/describe-plan.ts'
 import { listPlannedChanges } from '../../operations/up/plan/planned-changes.ts'
+import { agreeOnPlan } from '../../operations/up/up-project.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { CommandContext } from '../command.ts'
 
@@ -17,7 +17,8 @@ export const printUpPlan = async (
   context: CommandContext,
 ): Promise<void> => {
   const { out, err } = context
-  const plan = await planUp(project, options, context)
+  const { changes: plan } = (await agreeOnPlan(project, options, context)).plan
+  if (!plan) throw new CommandError('conflict', 'the node of this host cannot do a dry run')
   if (options.json) out.line(JSON.stringify(plan, null, 2))
   else for (const line of describePlan(plan)) out.line(printable(line))
   if (!options.json && !err.hidesProgress) for (const line of listPlanNotes(plan)) err.line(line)

@@ -4,17 +4,15 @@
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { recordChange } from '../../lib/terminal/resource-change.ts'
 import type { OperationContext } from '../context.ts'
-import { keepsReleases } from '../releases/read-releases.ts'
-import type { Specs } from '../up/adjust-specs.ts'
 import { diffSnapshots } from './diff-snapshots.ts'
 import { takeSnapshot } from './take-snapshot.ts'
 
 type TrackedProject = {
   name: string
   host: HostClient | undefined
-  /** What `up` is about to store, and its option. */
-  specs?: Specs
-  recreate?: boolean | undefined
+  /** For `up`: the services that it stores, and those of them whose scheduling alone changes. */
+  deployed?: readonly string[]
+  configured?: readonly string[]
 }
 
 /** Returns a function that records the changes since now. Without `--progress json` nothing is read. */
@@ -23,28 +21,11 @@ export const trackChanges = async (
   context: OperationContext,
 ): Promise<() => Promise<void>> => {
   if (!context.err.record) return async () => {}
-  const { name, host, specs = {} } = project
-  const [before, configured] = await Promise.all([
-    takeSnapshot(name, host, context),
-    findConfigured(project),
-  ])
+  const { name, host, deployed = [], configured = [] } = project
+  const before = await takeSnapshot(name, host, context)
   return async () => {
     const after = await takeSnapshot(name, host, context)
-    for (const change of diffSnapshots(before, after, { deployed: Object.keys(specs), configured }))
+    for (const change of diffSnapshots(before, after, { deployed, configured }))
       recordChange(context.err, change)
   }
-}
-
-const findConfigured = async ({
-  name,
-  host,
-  specs,
-  recreate,
-}: TrackedProject): Promise<string[]> => {
-  if (!host || !specs || !keepsReleases(await host.hosts())) return []
-  const preview = await host
-    .post(`/v1/projects/${name}/preview`, { services: specs, recreate })
-    // `up` meets the same refusal, unless it first removes the orphan that causes it.
-    .catch(() => undefined)
-  return preview?.services.flatMap((each) => (each.action === 'configure' ? each.name : [])) ?? []
 }

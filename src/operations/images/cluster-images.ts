@@ -5,10 +5,10 @@ import type { HostClient } from '../../connect/api/host-client.ts'
 import { connectHostEngine, isHostReachable } from '../../connect/engine/host-engines.ts'
 import type { ContainerSummary, Docker } from '../../drivers/docker/client.ts'
 import { LABEL } from '../../runtime/labels.ts'
-import { IMAGES_CAPABILITY } from '../../spec/service/capabilities.ts'
 import { imageNameKey } from '../../spec/service/image-identity.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import { HOST_NODE } from '../hosts/host-node.ts'
+import { lacksImagesApi } from '../legacy/up/old-node.ts'
 import type { ImageUse } from './service-images.ts'
 
 export type DeployedImageView = ApiBody<'DeployedImages'>['images'][number]
@@ -34,9 +34,6 @@ export const mayBeInCluster = async (
   containers.some(({ Labels }) => LABEL.image in Labels) ||
   (await docker.listVolumes()).some(({ Name }) => Name === HOST_NODE)
 
-export const hasImagesApi = ({ self, hosts }: PlacementView): boolean =>
-  hosts.some(({ id, capabilities }) => id === self && capabilities?.includes(IMAGES_CAPABILITY))
-
 /** Without `connection`, this engine is all there is. */
 export const readClusterImages = async (
   uses: readonly ImageUse[],
@@ -55,7 +52,7 @@ export const readClusterImages = async (
   const { host, cluster } = connection
   const names = [...new Set(uses.map(({ ref }) => ref))]
   const answer =
-    names.length > 0 && hasImagesApi(cluster)
+    names.length > 0 && cluster.hosts.length > 0 && !lacksImagesApi(cluster)
       ? await host.post('/v1/images/resolve', { names })
       : undefined
   const others = cluster.hosts.filter(({ id }) => id !== cluster.self)

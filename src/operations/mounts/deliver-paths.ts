@@ -1,4 +1,5 @@
 // Sends the copies of project files, and the first content of data folders, to the hosts.
+
 import { randomBytes } from 'node:crypto'
 import { realpath } from 'node:fs/promises'
 import { Readable } from 'node:stream'
@@ -8,15 +9,63 @@ import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
 import { stableHash } from '../../lib/hash.ts'
 import { printable } from '../../lib/terminal/printable.ts'
-import { MANAGED_ROOT, MANAGED_ROOT_MOUNTS } from '../../runtime/mounts/managed-root.ts'
+import { warn } from '../../lib/terminal/screen.ts'
+import {
+  closeManagedRoot,
+  MANAGED_ROOT,
+  MANAGED_ROOT_MOUNTS,
+} from '../../runtime/mounts/managed-root.ts'
 import { type ArchiveSource, packHostPath, runWriter } from '../../runtime/mounts/path-helper.ts'
 import { CONTENT, findStoredCopy } from '../../runtime/mounts/stored-copies.ts'
 import { storeCopy } from '../../runtime/mounts/transfer-copy.ts'
+import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import { packPath } from '../copy/pack-path.ts'
 import { COMMIT, STAGE } from './fill-scripts.ts'
+import { describePathWarnings, type ObservedMounts } from './judge-mounts.ts'
 import type { MountDeps } from './mount-deps.ts'
-import { type MountPlan, notesFolder, type PathFacts } from './path-facts.ts'
+import { type MountPlan, notesFolder, type PathFacts, scanOn } from './path-facts.ts'
 import type { FolderStep } from './plan-data-folder.ts'
+import { planAfterFailedCopy } from './plan-project-file.ts'
+
+export type DeliveryDeps = Pick<MountDeps, 'engines' | 'progress' | 'context'>
+
+/** Returns the plans as they were carried out: a path that a host has can be deployed without its copy. */
+export const deliverPaths = async (
+  project: LoadedProject,
+  { plans, steps }: ObservedMounts,
+  facts: PathFacts,
+  deps: DeliveryDeps,
+): Promise<MountPlan[]> => {
+  const { context, progress } = deps
+  const delivered: MountPlan[] = []
+  for (const plan of plans) delivered.push(await deliverCopy(plan, facts, deps))
+  for (const { docker, hostId = '' } of deps.engines)
+    if (scanOn(facts, hostId, MANAGED_ROOT).isOpen) await closeManagedRoot(docker, context.signal)
+  for (const step of steps) await applyFolderStep(step, facts, deps)
+  progress.done()
+  const changed = delivered.filter((plan) => !plans.includes(plan))
+  for (const text of describePathWarnings(project, changed)) warn(context.err, printable(text))
+  return delivered
+}
+
+const deliverCopy = async (
+  plan: MountPlan,
+  facts: PathFacts,
+  deps: DeliveryDeps,
+): Promise<MountPlan> => {
+  const { mount, result } = plan
+  try {
+    await sendCopy(plan, facts, deps)
+    return plan
+  } catch (error) {
+    deps.context.signal.throwIfAborted()
+    const obstacle = `could not be copied (${describeError(error)})`
+    if (result.hosts.length > 0) return planAfterFailedCopy(plan, obstacle, facts)
+    throw new CommandError('failed', `${mount.path} ${obstacle}`, {
+      hint: 'nothing was deployed; repeat the command',
+    })
+  }
+}
 
 async function* packLocalPath(path: string): AsyncGenerator<Buffer> {
   yield* packPath(await realpath(path), CONTENT, () => {
@@ -31,7 +80,7 @@ const packEmptyFolder: ArchiveSource = () => {
   return Readable.from(tar)
 }
 
-const findEngine = ({ engines }: MountDeps, id: string): HostEngine => {
+const findEngine = ({ engines }: DeliveryDeps, id: string): HostEngine => {
   const engine = engines.find(({ hostId }) => hostId === id)
   if (!engine)
     throw new CommandError('conflict', 'the hosts have changed meanwhile; repeat the command')
@@ -39,7 +88,7 @@ const findEngine = ({ engines }: MountDeps, id: string): HostEngine => {
 }
 
 const reportBytes =
-  (step: string, total: number | undefined, { progress }: MountDeps) =>
+  (step: string, total: number | undefined, { progress }: DeliveryDeps) =>
   (bytes: number): void => {
     const [sent, all] = [Math.floor(bytes / 1e6), Math.ceil((total ?? 0) / 1e6)]
     const amount =
@@ -48,10 +97,10 @@ const reportBytes =
   }
 
 /** One host is enough: the others fetch it from there. */
-export const sendCopy = async (
+const sendCopy = async (
   { mount, result, copyFrom }: MountPlan,
   facts: PathFacts,
-  deps: MountDeps,
+  deps: DeliveryDeps,
 ): Promise<void> => {
   const { copy: hash, source, path } = result
   if (!hash || !copyFrom) return
@@ -71,10 +120,10 @@ export const sendCopy = async (
   await storeCopy(docker, { hash, input, onBytes }, deps.context.signal)
 }
 
-export const applyFolderStep = async (
+const applyFolderStep = async (
   { hostId, note, fillFrom }: FolderStep,
   facts: PathFacts,
-  deps: MountDeps,
+  deps: DeliveryDeps,
 ): Promise<void> => {
   const { docker, host } = findEngine(deps, hostId)
   const { signal, err } = deps.context

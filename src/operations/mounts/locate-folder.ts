@@ -94,7 +94,7 @@ const findKnown = (folder: DataFolder, facts: PathFacts): FolderLocation | undef
     const { hasContent, type } = scanOn(facts, host, source)
     if (hasContent || !facts.hosts.has(host)) return true
     if (isManaged(source)) return isDeployed || type !== 'missing'
-    // It may be written to at any moment. From a laptop with content, it is a stand-in from before 1.6.
+    // It may be written to at any moment. From a laptop with content, it is a stand-in that 1.1.0 or an older version has made.
     return (
       isDeployed &&
       (facts.isOnHost ? source === folder.source : !scanHere(facts, folder.source).hasContent)

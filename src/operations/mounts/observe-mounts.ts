@@ -1,74 +1,86 @@
-// What `up` does about bind mounts: it looks at the paths on this machine and on the hosts, decides
-// what each replica mounts, and sends what the hosts lack. docs/reference/mounts-and-secrets.md has the rules.
+// Looks at a project's mounted paths on this machine and on the hosts, plans what each replica mounts,
+// and compares that with what the containers have. It sends nothing.
 
-import { CommandError } from '../../lib/command-error.ts'
-import { describeError } from '../../lib/errors.ts'
-import { printable } from '../../lib/terminal/printable.ts'
-import { warn } from '../../lib/terminal/screen.ts'
-import { closeManagedRoot, MANAGED_ROOT } from '../../runtime/mounts/managed-root.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
-import { isProjectFile, listProjectMounts, locateMount } from '../../spec/compose/project-paths.ts'
-import { PROJECT_FILES_CAPABILITY } from '../../spec/service/capabilities.ts'
+import { isProjectFile, listProjectMounts } from '../../spec/compose/project-paths.ts'
 import { listBindMounts } from '../../spec/service/mounted-paths.ts'
-import type { ServiceSpec } from '../../spec/service/service-spec.ts'
+import { isJob, type ServiceSpec } from '../../spec/service/service-spec.ts'
 import { selectsHosts } from '../../spec/versions/capabilities.ts'
-import { ConfigError, type ConfigProblem, formatProblem } from '../../spec/yaml/config-error.ts'
-import { checkProjectSupport } from '../hosts/check-capabilities.ts'
 import type { Specs } from '../up/adjust-specs.ts'
-import { type ChangeRules, checkChanges, type MountChanges } from './check-changes.ts'
-import { compareMounts } from './compare-mounts.ts'
-import { applyFolderStep, sendCopy } from './deliver-paths.ts'
+import { compareMounts, isPathChange, type MountChange, swapsFolder } from './compare-mounts.ts'
+import type { ObservedMounts } from './judge-mounts.ts'
 import { type DataFolder, groupDataFolders, locateFolder } from './locate-folder.ts'
 import type { MountDeps } from './mount-deps.ts'
-import { observeHolders } from './observe-holders.ts'
-import { observePaths } from './observe-paths.ts'
-import { warnOfLinks } from './outside-links.ts'
-import { type MountPlan, type PathFacts, type PlacedMount, scanOn, unique } from './path-facts.ts'
+import { observeHolders, scanHost } from './observe-holders.ts'
+import { hasProjectFolder, observePaths } from './observe-paths.ts'
+import { describeOutsideLinks } from './outside-links.ts'
+import { type PathFacts, type PlacedMount, unique } from './path-facts.ts'
 import { placeFolder } from './place-folder.ts'
-import {
-  type FolderPlan,
-  type FolderStep,
-  listFounders,
-  planDataFolder,
-} from './plan-data-folder.ts'
+import { type FolderPlan, listFounders, planDataFolder } from './plan-data-folder.ts'
 import { isOwnToEachHost, planHostPath, toUncheckedPath } from './plan-host-path.ts'
-import { planAfterFailedCopy, planProjectFile } from './plan-project-file.ts'
+import { planProjectFile } from './plan-project-file.ts'
 
 /** A service to deploy. `spec` has the paths of this machine. */
 export type DraftService = { spec: ServiceSpec; imageVolumes: readonly string[] }
 
-type PathPlans = { plans: MountPlan[]; steps: FolderStep[]; facts?: PathFacts }
+export type ChangeRules = {
+  isTakeOver?: boolean
+  allowNewFolders?: boolean | undefined
+  /** The mounts are those of a one-off container, which replaces none. */
+  isOneOff?: boolean
+  /** False: existing containers stay. */
+  recreate?: boolean | undefined
+}
 
-/** Sends nothing unless all checks have passed: a folder that was filled would no longer be new. */
-export const prepareMounts = async (
+type PathPlans = Pick<ObservedMounts, 'plans' | 'steps' | 'facts'>
+
+export const observeMounts = async (
   project: LoadedProject,
   drafts: Readonly<Record<string, DraftService>>,
   rules: ChangeRules,
-  deps: MountDeps & { isDryRun: boolean },
-): Promise<{ plans: MountPlan[]; changes: MountChanges }> => {
-  const { context, progress } = deps
+  deps: MountDeps,
+): Promise<ObservedMounts> => {
   const specs = Object.fromEntries(Object.entries(drafts).map(([name, { spec }]) => [name, spec]))
-  const [{ plans, steps, facts }, holders] = await Promise.all([
+  const [paths, holders] = await Promise.all([
     planPaths(project, specs, deps),
     observeHolders(project.name, specs, deps),
   ])
-  const found = holders.flatMap((holder) => {
-    const own = plans.filter(({ mount }) => mount.service === holder.service)
-    return compareMounts(holder, { ...drafts[holder.service]!, plans: own })
-  })
-  const changes = await checkChanges(project, found, { ...rules, specs }, deps)
-  if (!facts) return { plans, changes }
-  await warnOfLinks(listSentPaths({ plans, steps }, facts), project, deps)
-  if (!deps.isDryRun) {
-    for (const [index, plan] of plans.entries()) plans[index] = await deliverCopy(plan, facts, deps)
-    for (const { docker, hostId = '' } of deps.engines)
-      if (scanOn(facts, hostId, MANAGED_ROOT).isOpen) await closeManagedRoot(docker, context.signal)
-    for (const step of steps) await applyFolderStep(step, facts, deps)
+  const changes = holders
+    .flatMap((holder) => {
+      const plans = paths.plans.filter(({ mount }) => mount.service === holder.service)
+      return compareMounts(holder, { ...drafts[holder.service]!, plans })
+    })
+    // `run --volume` is meant, and the next run of a job has a new container anyway.
+    .filter(({ service, plan, held }) =>
+      rules.isOneOff ? plan && !held : !(held && isJob(specs[service]!)),
+    )
+  return {
+    ...paths,
+    changes: rules.recreate === false ? [] : changes,
+    swaps: rules.allowNewFolders ? [] : await findSwaps(project, changes, rules, deps),
+    linkWarnings: await describeOutsideLinks(listSentPaths(paths), project),
   }
-  progress.done()
-  for (const warning of locateMessages(project, plans, 'warning'))
-    warn(context.err, printable(formatProblem(warning)))
-  return { plans, changes }
+}
+
+const findSwaps = async (
+  project: LoadedProject,
+  changes: readonly MountChange[],
+  { isTakeOver = false }: ChangeRules,
+  deps: MountDeps,
+): Promise<MountChange[]> => {
+  const ofPaths = changes.filter(isPathChange)
+  // A dry run without a node cannot look at the host.
+  if (ofPaths.length === 0 || deps.cluster.hosts.length === 0) return []
+  if (!isTakeOver && (await hasProjectFolder(project, deps))) return []
+  const scanned = deps.engines.map(async (engine) => {
+    const own = ofPaths.filter(({ hostId }) => hostId === engine.hostId)
+    const paths = own.flatMap(({ from, to }) => [from.name, to.name])
+    return [engine.hostId, (await scanHost(engine, paths, deps))?.scans] as const
+  })
+  const scans = new Map(await Promise.all(scanned))
+  return ofPaths.filter((change) =>
+    swapsFolder(change, (path) => scans.get(change.hostId)?.get(path), isTakeOver),
+  )
 }
 
 const planPaths = async (
@@ -94,19 +106,15 @@ const planPaths = async (
     ...data.flatMap((folder) => folder.plans),
     ...mounts.filter(({ path }) => path === undefined).map((mount) => planHostPath(mount, facts)),
   ]
-  const problems = locateMessages(project, plans, 'problem')
-  if (problems.length > 0) throw new ConfigError(problems)
-  const isUsed = plans.some(({ result }) => result.copy)
-  checkProjectSupport({ capability: PROJECT_FILES_CAPABILITY, isUsed }, cluster, project.name)
   return { plans, steps: data.flatMap(({ steps }) => steps), facts }
 }
 
 /** The paths beside the Compose file whose content leaves this machine: new copies, and new folders. */
-const listSentPaths = ({ plans, steps }: PathPlans, facts: PathFacts): string[] =>
+const listSentPaths = ({ plans, steps, facts }: PathPlans): string[] =>
   unique([
     ...plans
-      .filter(({ copyFrom }) => copyFrom === 'local' || (copyFrom && facts.isOnHost))
-      .filter(({ result }) => !facts.deployed.some(({ copy }) => copy === result.copy))
+      .filter(({ copyFrom }) => copyFrom === 'local' || (copyFrom && facts?.isOnHost))
+      .filter(({ result }) => !facts?.deployed.some(({ copy }) => copy === result.copy))
       .map(({ mount }) => mount.source),
     ...steps.flatMap(({ fillFrom }) => fillFrom ?? []),
   ])
@@ -144,35 +152,3 @@ const planFolder = async (
     placements.set(mount.service, await placeFolder(mount, specs[mount.service]!, facts, deps))
   return planDataFolder(folder, location, placements, facts)
 }
-
-/** A path that a host has can be deployed without its copy. */
-const deliverCopy = async (
-  plan: MountPlan,
-  facts: PathFacts,
-  deps: MountDeps,
-): Promise<MountPlan> => {
-  const { mount, result } = plan
-  try {
-    await sendCopy(plan, facts, deps)
-    return plan
-  } catch (error) {
-    deps.context.signal.throwIfAborted()
-    const obstacle = `could not be copied (${describeError(error)})`
-    if (result.hosts.length > 0) return planAfterFailedCopy(plan, obstacle, facts)
-    throw new CommandError('failed', `${mount.path} ${obstacle}`, {
-      hint: 'nothing was deployed; repeat the command',
-    })
-  }
-}
-
-/** Each message once, at the first mount that it is about. */
-const locateMessages = (
-  project: LoadedProject,
-  plans: readonly MountPlan[],
-  kind: 'problem' | 'warning',
-): ConfigProblem[] =>
-  plans.flatMap(({ mount, [kind]: message }, index) =>
-    message && plans.findIndex((other) => other[kind] === message) === index
-      ? { ...locateMount(project, mount), message }
-      : [],
-  )

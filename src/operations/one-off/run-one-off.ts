@@ -14,13 +14,15 @@ import { withPathsOfHost } from '../../spec/service/mounted-paths.ts'
 import type { StreamingContext } from '../context.ts'
 import { selectServices } from '../project/select-services.ts'
 import { findShellFolder } from '../project/shell-folder.ts'
+import { deployServices } from '../up/execute/deploy-services.ts'
+import { prepareHosts } from '../up/execute/prepare-hosts.ts'
 import { refuseCombination, type UpOptions } from '../up/options.ts'
-import { buildServiceSpecs } from '../up/service-specs.ts'
-import { applyUp, prepareUp } from '../up/up-project.ts'
+import { agreeOnPlan } from '../up/up-project.ts'
 import { connectOneOff } from './connect-one-off.ts'
 import { type EnvironmentFlags, readEnvironment } from './environment.ts'
 import { holdLease } from './lease.ts'
 import { type OneOff, oneOffContainer } from './one-off-container.ts'
+import { prepareOneOffSpec } from './one-off-spec.ts'
 import { listOneOffs, removeOneOffs } from './one-offs.ts'
 import { overrideService, type ServiceOverrides } from './overrides.ts'
 import { createOneOff, runInBackground, runInForeground } from './run-container.ts'
@@ -62,24 +64,12 @@ export const runOneOff = async (
 
   const selected = options.deps === false ? [] : dependencies
   const upOptions = { ...options, services: selected, oneOff: service }
-  const prepared = await prepareUp(project, selected, upOptions, context)
-  const { host, cluster, convert } = prepared
-  const progress = createProgress(err)
-  const node = { host, cluster }
-  const deps = {
-    docker: host.docker,
-    progress,
-    context,
-    connection: node,
-    node,
-    asWritten: project,
-  }
-  const { specs } = await buildServiceSpecs(overridden.project, [service], options, convert, deps)
-  const spec = specs[service]!
-  progress.done()
+  const prepared = await prepareHosts(await agreeOnPlan(project, upOptions, context), context)
+  const { host, cluster } = prepared
+  const spec = await prepareOneOffSpec(overridden.project, service, prepared, context)
   if (spec.templates || spec.uses_api)
     warn(err, 'a one-off container gets no templates and no API token from x-serfnode')
-  const failure = selected.length > 0 && (await applyUp(prepared, {}, context)).failure
+  const failure = selected.length > 0 && (await deployServices(prepared, {}, context)).failure
   if (failure) throw failure
 
   const slug = randomBytes(32).toString('hex')

@@ -6,8 +6,8 @@ import { CommandError } from '../../lib/command-error.ts'
 import { isAttached } from '../../runtime/networks/plan-networks.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { OperationContext } from '../context.ts'
-import { confirm } from '../streams/confirm.ts'
-import { refuseCombination, type UpOptions } from '../up/options.ts'
+import { findBadCombination, type UpOptions } from '../up/options.ts'
+import { refusal, type Verdict } from '../up/plan/verdict.ts'
 import {
   findComposeContainers,
   isComposeContainer,
@@ -19,29 +19,48 @@ import {
 } from './compose-containers.ts'
 import { listDeployedServices } from './guard.ts'
 
-/** The containers of Compose that this `up` replaces. Undefined if it is no take-over. */
-export const decideTakeOver = async (
+/** `unfinished`: a take-over was interrupted. */
+export type ComposeState = 'deployed' | 'unfinished'
+
+type TakingOverUp = {
+  project: LoadedProject
+  selected: readonly string[]
+  options: UpOptions
+  containers: readonly ContainerSummary[]
+  compose: ComposeState | undefined
+}
+
+/** Undefined if this `up` is no take-over. */
+export const observeCompose = async (
   project: LoadedProject,
-  selected: readonly string[],
   all: readonly ContainerSummary[],
-  options: UpOptions,
   context: OperationContext,
-): Promise<ContainerSummary[] | undefined> => {
-  const { name } = project
-  const isUnfinished = all.some((each) => isJournal(each, name))
-  if (!isUnfinished && !(await belongsToCompose(project, all, context))) return undefined
-  const refusal = isUnfinished ? unfinishedError(name) : runByComposeError(name)
-  if (!options.takeOver && !options.offersTakeOver) throw refusal
-  const containers = all.filter((each) => isComposeContainer(each, name))
-  refuseCombination(
+): Promise<ComposeState | undefined> => {
+  if (all.some((each) => isJournal(each, project.name))) return 'unfinished'
+  return (await belongsToCompose(project, all, context)) ? 'deployed' : undefined
+}
+
+export const checkTakeOver = (up: TakingOverUp): Verdict[] => {
+  const { project, options, compose } = up
+  if (!compose) return []
+  const error = (compose === 'unfinished' ? unfinishedError : runByComposeError)(project.name)
+  if (!options.takeOver && !options.offersTakeOver) return [refusal(error)]
+  const badFlag = findBadCombination(
     { 'a take-over from Docker Compose': true },
     { '--no-start': options.start === false, '--renew-anon-volumes': options.renewAnonVolumes },
   )
-  assertNoneLeftBehind(project, selected, containers, options)
-  const question = `${refusal.message}. Replace its containers, and keep all their volumes?`
-  if (!options.takeOver && !options.dryRun && !(await confirm(question, context))) throw refusal
-  return containers.filter((each) => !isOneOff(each))
+  const refusals = [...(badFlag ? [refusal(badFlag)] : []), ...refuseLeftBehind(up)]
+  if (options.takeOver || options.dryRun) return refusals
+  const text = `${error.message}. Replace its containers, and keep all their volumes?`
+  return [...refusals, { type: 'question', text, ifDeclined: error, ifUnasked: error }]
 }
+
+/** The containers of Compose that a take-over replaces. */
+export const listTakenOver = ({
+  project,
+  containers,
+}: Pick<TakingOverUp, 'project' | 'containers'>): ContainerSummary[] =>
+  containers.filter((each) => isComposeContainer(each, project.name) && !isOneOff(each))
 
 /** Asks the node only if Compose has containers of the project. */
 const belongsToCompose = async (
@@ -63,36 +82,37 @@ export const hasComposeProject = (
   )
 
 /** The project's networks are replaced, so nothing of Compose can go on running. */
-const assertNoneLeftBehind = (
-  { name, services, source }: LoadedProject,
-  selected: readonly string[],
-  containers: readonly ContainerSummary[],
-  { removeOrphans }: UpOptions,
-): void => {
-  const refuseAny = (found: ContainerSummary[], problem: string, hint: string): void => {
+const refuseLeftBehind = (up: TakingOverUp): Verdict[] => {
+  const { project, selected, options, containers } = up
+  const refuseAny = (found: ContainerSummary[], problem: string, hint: string): Verdict[] => {
     const names = found.map(primaryContainerName).sort().join(' ')
-    if (names === '') return
-    const message = `cannot take over ${name} from Docker Compose: ${problem}: ${names}`
-    throw new CommandError('conflict', message, { hint: hint.replace('NAMES', names) })
+    if (names === '') return []
+    const message = `cannot take over ${project.name} from Docker Compose: ${problem}: ${names}`
+    return [refusal(new CommandError('conflict', message, { hint: hint.replace('NAMES', names) }))]
   }
-  const defined = [...Object.keys(services), ...source.disabledServices]
-  const regular = containers.filter((each) => !isOneOff(each))
+  const defined = [...Object.keys(project.services), ...project.source.disabledServices]
+  const regular = listTakenOver(up)
   const orphans = regular.filter((each) => !defined.includes(serviceOf(each)))
-  refuseAny(
-    containers.filter((each) => isOneOff(each) && isAttached(each)),
-    'one-off containers are running',
-    'wait until they have ended, or break them off: docker stop NAMES',
-  )
-  refuseAny(
-    removeOrphans ? [] : orphans,
-    'these are not in the file',
-    'name all files of the project with -f; or to remove them and keep their volumes: --remove-orphans',
-  )
-  refuseAny(
-    regular.filter(
-      (each) => isAttached(each) && !orphans.includes(each) && !selected.includes(serviceOf(each)),
+  return [
+    ...refuseAny(
+      containers.filter(
+        (each) => isComposeContainer(each, project.name) && isOneOff(each) && isAttached(each),
+      ),
+      'one-off containers are running',
+      'wait until they have ended, or break them off: docker stop NAMES',
     ),
-    'these run, and would not be started again',
-    'include their services, by name or with --profile; or take them offline: docker stop NAMES',
-  )
+    ...refuseAny(
+      options.removeOrphans ? [] : orphans,
+      'these are not in the file',
+      'name all files of the project with -f; or to remove them and keep their volumes: --remove-orphans',
+    ),
+    ...refuseAny(
+      regular.filter(
+        (each) =>
+          isAttached(each) && !orphans.includes(each) && !selected.includes(serviceOf(each)),
+      ),
+      'these run, and would not be started again',
+      'include their services, by name or with --profile; or take them offline: docker stop NAMES',
+    ),
+  ]
 }

@@ -11,7 +11,7 @@ import { warn } from '../../lib/terminal/screen.ts'
 import { ignoreNotFound } from '../../runtime/remove-container.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import type { OperationContext } from '../context.ts'
-import { keepsReleases } from '../releases/read-releases.ts'
+import { lacksPreview } from '../legacy/up/old-node.ts'
 import { withNodeLock } from '../replace-node/node-lock.ts'
 import type { Specs } from '../up/adjust-specs.ts'
 import { isComposeContainer, isOneOff } from './compose-containers.ts'
@@ -49,7 +49,7 @@ export const takeOverProject = async <Result>(
     try {
       await writeJournal(docker, { project, image }, journal)
       await markVolumes(docker, journal)
-      if (keepsReleases(cluster)) await checkPlacement(project, journal, specs, host)
+      if (!lacksPreview(cluster)) await checkPlacement(project, journal, specs, host)
       await setAside(journal, deps)
       result = await deployWithLateAbort(deploy, context.signal)
       assertWithVolumes(journal, specs, listRemoteReplicas(await host.hosts()))

@@ -14,6 +14,8 @@ import type { LogSink } from '../logs/read-logs.ts'
 import { interceptSignals } from '../streams/intercept-signals.ts'
 import { type AttachOptions, selectAttached, withoutDefaultRestarts } from './attached-services.ts'
 import { confirmUrls, printUrls } from './execute/confirm-urls.ts'
+import { deployServices } from './execute/deploy-services.ts'
+import { type PreparedUp, prepareHosts } from './execute/prepare-hosts.ts'
 import {
   type ContainerExit,
   chooseExitCode,
@@ -24,8 +26,9 @@ import {
   isSuperseded,
   listExits,
 } from './exit-policy.ts'
+import { selectUpServices } from './observe/request.ts'
 import type { UpOptions } from './options.ts'
-import { applyUp, type PreparedUp, prepareUp, selectUpServices } from './up-project.ts'
+import { agreeOnPlan } from './up-project.ts'
 
 export type AttachedUpOptions = UpOptions & AttachOptions & ExitOptions
 
@@ -43,7 +46,8 @@ export const upAttached = async (
   const selected = selectUpServices(project, options)
   const { printed, watched, stopped } = selectAttached(project, selected, options)
   const upOptions = { ...options, replacesAtOnce: true }
-  const prepared = await prepareUp(withoutDefaultRestarts(project), selected, upOptions, outer)
+  const confirmed = await agreeOnPlan(withoutDefaultRestarts(project), upOptions, outer)
+  const prepared = await prepareHosts(confirmed, outer)
   // A progress line that is rewritten would overwrite the logs.
   const context = { ...outer, err: restyle(outer.err, { isTty: false }) }
   const exits: ContainerExit[] = []
@@ -99,7 +103,7 @@ const runUntilEnded = async (
   context: OperationContext,
 ): Promise<ContainerExit[]> => {
   const request = { ...options, rollback: false, isAttached: true }
-  const { services, failure } = await applyUp(prepared, request, context)
+  const { services, failure } = await deployServices(prepared, request, context)
   if (failure && services.some(couldNotStart)) {
     // The node may report a failed job before the engine's event of its exit arrives here.
     const jobs = services.filter(({ name, run }) => run !== undefined && watched.includes(name))

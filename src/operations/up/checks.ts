@@ -6,6 +6,7 @@ import { findUnsupported } from '../../spec/compose/unsupported.ts'
 import { ConfigError } from '../../spec/yaml/config-error.ts'
 import { assertSelected, assertServicesExist } from '../project/select-services.ts'
 import { parseScale, refuseCombination, type UpOptions } from './options.ts'
+import { refusal, type Verdict } from './plan/verdict.ts'
 
 export const checkFlags = (
   project: ComposeProject,
@@ -34,17 +35,16 @@ export const throwIfAny = ({ source }: LoadedProject, findings: readonly Finding
   if (problems.length > 0) throw new ConfigError(problems)
 }
 
-export const assertExternalsExist = (
+export const refuseMissingExternals = (
   project: ComposeProject,
   kind: 'volumes' | 'networks',
   existing: readonly { name: string }[],
-): void => {
-  for (const [key, { name, external }] of Object.entries(project[kind] ?? {})) {
-    if (!external || existing.some((other) => other.name === name)) continue
+): Verdict[] =>
+  Object.entries(project[kind] ?? {}).flatMap(([key, { name, external }]) => {
+    if (!external || existing.some((other) => other.name === name)) return []
     const noun = kind.slice(0, -1)
     const create = `create it: docker ${noun} create ${name}`
-    throw new CommandError('usage', `${kind}.${key}: there is no ${noun} ${name}`, {
-      hint: kind === 'networks' ? `start the project that defines it, or ${create}` : create,
-    })
-  }
-}
+    const hint = kind === 'networks' ? `start the project that defines it, or ${create}` : create
+    const message = `${kind}.${key}: there is no ${noun} ${name}`
+    return refusal(new CommandError('usage', message, { hint }))
+  })

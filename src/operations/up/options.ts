@@ -47,13 +47,18 @@ export const parseScale = (text: string): [service: string, count: number] => {
   )
 }
 
-/** Throws CommandError `usage` if a flag of `first` and one of `second` are both set. */
-export const refuseCombination = (
-  first: Readonly<Record<string, unknown>>,
-  second: Readonly<Record<string, unknown>>,
-): void => {
+type Flags = Readonly<Record<string, unknown>>
+
+/** The error if a flag of `first` and one of `second` are both set. */
+export const findBadCombination = (first: Flags, second: Flags): CommandError | undefined => {
   const [one, other] = [first, second].map((flags) =>
     Object.keys(flags).find((flag) => flags[flag]),
   )
-  if (one && other) throw new CommandError('usage', `${one} cannot be combined with ${other}`)
+  if (!one || !other) return undefined
+  return new CommandError('usage', `${one} cannot be combined with ${other}`)
+}
+
+export const refuseCombination = (first: Flags, second: Flags): void => {
+  const error = findBadCombination(first, second)
+  if (error) throw error
 }

@@ -11,8 +11,11 @@ import {
   prepareProjectImages,
 } from '../images/project-images.ts'
 import { withPaths, withSources } from '../mounts/apply-plans.ts'
-import type { ChangeRules, MountChanges } from '../mounts/check-changes.ts'
-import { warnOfLinks } from '../mounts/outside-links.ts'
+import type { DeliveryDeps } from '../mounts/deliver-paths.ts'
+import type { ObservedMounts } from '../mounts/judge-mounts.ts'
+import type { ChangeRules } from '../mounts/observe-mounts.ts'
+import { describeOutsideLinks } from '../mounts/outside-links.ts'
+import type { MountPlan } from '../mounts/path-facts.ts'
 import { checkTotalFileSize, readServiceFiles } from '../project/service-files.ts'
 import { checkImageMounts, withLocalResources } from './local-resources.ts'
 import { checkExtensions, readTemplates } from './project-code.ts'
@@ -25,21 +28,33 @@ type SpecDeps = ProjectImageDeps & {
   isTakeOver?: boolean
 }
 
-/** Gets the images of the named services while `converter` is chosen, prepares their mounts, and converts them. */
-export const buildServiceSpecs = async (
+export type SpecConverter = (
+  project: LoadedProject,
+  name: string,
+  inputs: ServiceInputs,
+) => ServiceSpec
+
+/** The converted services, whose mounts still have the paths of this machine. */
+export type SpecDrafts = {
+  project: LoadedProject
+  convert: SpecConverter
+  services: readonly { name: string; inputs: ServiceInputs; spec: ServiceSpec }[]
+}
+
+/** Gets the images of the named services, converts them, and looks at their mounts. */
+export const observeServices = async (
   loaded: LoadedProject,
   names: readonly string[],
   options: ProjectImageOptions & Pick<ChangeRules, 'allowNewFolders' | 'recreate'>,
-  converter: SpecConverter | Promise<SpecConverter>,
+  convert: SpecConverter,
   deps: SpecDeps,
-): Promise<{ specs: Record<string, ServiceSpec>; mountChanges: MountChanges }> => {
+): Promise<{ drafts: SpecDrafts; mounts: ObservedMounts }> => {
   await checkImageMounts(loaded, names, deps.docker)
   const configured = await applyClientConfig(loaded, deps.context)
   const images = await prepareProjectImages(configured, names, options, deps)
   const project = await withLocalResources(configured, names, deps.docker)
-  const convert = await converter
   const readPaths = new Set<string>()
-  const drafts = await Promise.all(
+  const services = await Promise.all(
     names.map(async (name) => {
       const variables = (label: string) => variablesFor(loaded, label)
       const files = await readServiceFiles(project, name, variables, (path) => readPaths.add(path))
@@ -52,34 +67,51 @@ export const buildServiceSpecs = async (
       return { name, inputs, spec }
     }),
   )
-  checkTotalFileSize(drafts.map(({ spec }) => spec))
-  const specs = Object.fromEntries(drafts.map(({ name, spec }) => [name, spec]))
-  await warnOfLinks([...readPaths], loaded, deps)
+  checkTotalFileSize(services.map(({ spec }) => spec))
 
-  const { prepareMounts } = await import('../mounts/observe-mounts.ts')
+  const { observeMounts } = await import('../mounts/observe-mounts.ts')
   const { host, cluster } = await deps.node
   const isLocalEngine = (await resolveEngineAddress(deps.context)).type === 'unix'
-  const engines = toHostEngines(host, cluster)
   const { asWritten, isTakeOver = false } = deps
-  const { plans, changes } = await prepareMounts(
+  const mounts = await observeMounts(
     asWritten ?? loaded,
     Object.fromEntries(
-      drafts.map(({ name, spec, inputs }) => [name, { spec, imageVolumes: inputs.image.volumes }]),
+      services.map(({ name, spec, inputs }) => [
+        name,
+        { spec, imageVolumes: inputs.image.volumes },
+      ]),
     ),
     { ...options, isTakeOver, isOneOff: asWritten !== undefined },
-    { ...deps, host, cluster, engines, isLocalEngine, isDryRun: deps.supplier !== undefined },
+    { ...deps, host, cluster, engines: toHostEngines(host, cluster), isLocalEngine },
   )
-  for (const { name, inputs } of drafts) {
-    const own = plans.filter(({ mount }) => mount.service === name)
-    if (own.length === 0) continue
-    const services = { ...project.services, [name]: withSources(project.services[name] ?? {}, own) }
-    specs[name] = withPaths(convert({ ...project, services }, name, inputs), own)
-  }
-  return { specs, mountChanges: changes }
+  const linkWarnings = [
+    ...(await describeOutsideLinks([...readPaths], loaded)),
+    ...mounts.linkWarnings,
+  ]
+  return { drafts: { project, convert, services }, mounts: { ...mounts, linkWarnings } }
 }
 
-export type SpecConverter = (
+export const applyMountPlans = (
+  { project, convert, services }: SpecDrafts,
+  plans: readonly MountPlan[],
+): Record<string, ServiceSpec> =>
+  Object.fromEntries(
+    services.map(({ name, inputs, spec }) => {
+      const own = plans.filter(({ mount }) => mount.service === name)
+      if (own.length === 0) return [name, spec]
+      const service = withSources(project.services[name] ?? {}, own)
+      const mounted = { ...project, services: { ...project.services, [name]: service } }
+      return [name, withPaths(convert(mounted, name, inputs), own)]
+    }),
+  )
+
+/** Call it only when all guards have passed: a folder that was filled is no longer new. */
+export const sendMounts = async (
   project: LoadedProject,
-  name: string,
-  inputs: ServiceInputs,
-) => ServiceSpec
+  mounts: ObservedMounts,
+  deps: DeliveryDeps,
+): Promise<readonly MountPlan[]> => {
+  if (!mounts.facts) return mounts.plans
+  const { deliverPaths } = await import('../mounts/deliver-paths.ts')
+  return deliverPaths(project, mounts, mounts.facts, deps)
+}

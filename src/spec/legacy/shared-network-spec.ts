@@ -1,5 +1,5 @@
-// Builds specs for the legacy network, which a cluster uses for as long as one of its hosts has no
-// Compose networks. Their versions must stay what earlier releases computed.
+// Up to 1.0.0, for running hosts. Builds specs for the one network that all projects share while a host
+// has no Compose networks. The versions of these specs must stay what 1.0.0 computed.
 
 import { assembleSpec, findAliases, type ServiceInputs } from '../compose/assemble-spec.ts'
 import type { ComposeProject, ComposeService } from '../compose/model.ts'

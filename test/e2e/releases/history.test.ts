@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import type { UpPlan } from '../../../src/operations/up/plan/list-changes.ts'
+import type { UpChanges } from '../../../src/operations/up/plan/list-changes.ts'
 import { fetchedTag } from '../../../src/runtime/images/fetched-tag.ts'
 import { TABLE_HELPER_NAME } from '../../../src/runtime/ports/table-helper.ts'
 import type { ReleaseView } from '../../../src/views/release-view.ts'
@@ -104,7 +104,7 @@ describe('the releases of a project', { skip: noLab() }, () => {
     const missing = { extra: { image: 'not-pulled:1' } }
     const dry = await up(shop('', 'two', missing), '--dry-run', '--json')
     assert.equal(dry.code, 0, dry.stderr)
-    const plan: UpPlan = JSON.parse(dry.stdout)
+    const plan: UpChanges = JSON.parse(dry.stdout)
     assert.deepEqual(plan.images, [{ image: 'not-pulled:1', action: 'pull' }])
     assert.deepEqual(
       plan.services

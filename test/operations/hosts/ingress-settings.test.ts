@@ -7,7 +7,6 @@ import { test } from 'node:test'
 import { createSelfSignedPem } from '../../../src/lib/x509.ts'
 import { type SettingsView, selectStatuses } from '../../../src/operations/hosts/host-settings.ts'
 import { loadIngressChanges } from '../../../src/operations/hosts/ingress-settings.ts'
-import { selectSupportedSettings } from '../../../src/operations/up/project-settings.ts'
 
 test('acme_ca sends the certificates of its file, and never a key', async (t) => {
   const dir = await mkdtemp(join(tmpdir(), 'acme-ca-'))
@@ -40,16 +39,4 @@ test('host set answers for the settings that it was given, and only for those in
   assert.deepEqual(selectStatuses(view, ['floating_address']), [
     { ...pending, problems: ['no LAN'] },
   ])
-})
-
-test('a handler for ingress-changed is refused while a host is too old for it', () => {
-  const hosts = [{ id: 'h1', name: 'h1', state: 'up', capabilities: ['handlers'] }]
-  const select = (event: string) =>
-    selectSupportedSettings(
-      { handlers: [{ events: [event] }], alerts: { destinations: [], heartbeats: [] } } as never,
-      'shop',
-      { cluster: { self: 'h1', hosts, replicas: [] } } as never,
-    )
-  assert.equal(select('host-lost').handlers?.length, 1)
-  assert.throws(() => select('ingress-changed'), /on h1 is too old/)
 })

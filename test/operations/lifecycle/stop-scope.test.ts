@@ -2,16 +2,17 @@ import assert from 'node:assert/strict'
 import { describe, type TestContext, test } from 'node:test'
 import { createHostClient } from '../../../src/connect/api/host-client.ts'
 import { createProgress } from '../../../src/lib/terminal/progress.ts'
-import { resolveDownProject } from '../../../src/operations/down/down-target.ts'
 import { removeServices } from '../../../src/operations/down/remove-services.ts'
 import {
   selectComposeTargets,
   selectNamedTargets,
 } from '../../../src/operations/lifecycle/select-targets.ts'
-import { disownAnonymousVolumes } from '../../../src/operations/up/guards/renew-volumes.ts'
-import { createOrphanRemover } from '../../../src/operations/up/orphans.ts'
+import {
+  disownAnonymousVolumes,
+  observeRenewal,
+} from '../../../src/operations/up/guards/renew-volumes.ts'
+import { removeExitedOneOffs } from '../../../src/operations/up/orphans.ts'
 import { serviceView } from '../../cli/stocked-host.ts'
-import { spec } from '../../runtime/replicas/fixtures.ts'
 import { SHOP_CONTAINERS, stockShops } from '../shop-and-shop2.ts'
 
 describe('stop and rm', () => {
@@ -78,57 +79,21 @@ describe('stop and rm', () => {
 })
 
 describe('up', () => {
-  const connect = async (t: TestContext, typed?: string) => {
+  const connect = async (t: TestContext) => {
     const host = await stockShops(t)
-    const context = host.context(typed)
+    const context = host.context()
     const client = createHostClient(host.docker, await host.startNode(), context.signal)
     const deps = { host: client, context, progress: createProgress(context.err) }
-    const openRemover = async (options: object) => {
-      const { project } = await resolveDownProject({ services: [] }, context)
-      return createOrphanRemover(project!, options as never, deps)
-    }
-    return { ...host, deps, openRemover }
+    return { ...host, deps }
   }
 
-  const answers = [
-    ['keeps an orphan if the user says no', 'n\n', true, '', []],
-    ['keeps an orphan without a terminal', undefined, true, '', []],
-    ['keeps an orphan if it is not to ask', 'y\n', false, '', []],
-    ['keeps an orphan with COMPOSE_IGNORE_ORPHANS', 'y\n', true, '1', []],
-    [
-      'removes only the orphan if the user says yes',
-      'y\n',
-      true,
-      '',
-      ['/v1/projects/shop/down?only=old'],
-    ],
-  ] as const
-  for (const [title, typed, asksAboutOrphans, ignores, posts] of answers) {
-    test(title, async (t) => {
-      const host = await connect(t, typed)
-      host.env['COMPOSE_IGNORE_ORPHANS'] = ignores
-      await host.oneOff('shop/db', { isStopped: true })
-      const { removeKnown } = await host.openRemover({ asksAboutOrphans })
-      const listed = await host.docker.listContainers({ all: true })
-      assert.deepEqual(await host.removedBy(() => removeKnown(listed)), [])
-      assert.deepEqual(host.posts, posts)
-    })
-  }
-
-  test('--remove-orphans spares other projects, other profiles and one-offs that run', async (t) => {
+  test('--remove-orphans spares the one-offs of other projects, and those that run', async (t) => {
     const host = await connect(t)
-    host.env['COMPOSE_IGNORE_ORPHANS'] = '1'
-    host.answers['/v1/projects'] = {
-      services: ['shop/web', 'shop/debug', 'shop/old', 'shop2/cache'].map(serviceView),
-    }
     await host.oneOff('shop/web')
     for (const key of ['shop/db', 'shop2/db'])
       await host.oneOff(key, { isStopped: true, Volumes: { '/data': {} } })
-    const { removeKnown } = await host.openRemover({ removeOrphans: true })
-    const listed = await host.docker.listContainers({ all: true })
-    assert.deepEqual(await host.removedBy(() => removeKnown(listed)), ['shop-db-run'])
-    await removeKnown(listed)
-    assert.deepEqual(host.posts, ['/v1/projects/shop/down?only=old'])
+    const remove = () => removeExitedOneOffs('shop', host.deps.host)
+    assert.deepEqual(await host.removedBy(remove), ['shop-db-run'])
   })
 
   test('leaves it to the node to stop a removed service, and waits for that one only', async (t) => {
@@ -155,7 +120,12 @@ describe('up', () => {
       { name: 'of-old', project: 'shop', service: 'old', number: 1 },
       { name: 'of-shop2', project: 'shop2', service: 'db', number: 1 },
     ]
-    const renew = () => disownAnonymousVolumes('shop', { db: spec(), web: spec() }, host.deps)
+    const up = {
+      ...{ project: { name: 'shop' }, selected: ['db', 'web'], cluster: host.placement },
+      options: { services: [], renewAnonVolumes: true },
+    }
+    const renewal = await observeRenewal(up as never, host.deps.host)
+    const renew = () => disownAnonymousVolumes('shop', renewal, host.deps)
     assert.deepEqual(await host.removedBy(renew), ['of-db-marker'])
     assert.deepEqual(host.posts, [
       '/v1/projects/shop/down?only=db',

@@ -7,8 +7,15 @@ import type { TestContext } from 'node:test'
 import { createProgress } from '../../../src/lib/terminal/progress.ts'
 import { createScreen } from '../../../src/lib/terminal/screen.ts'
 import { withPaths, withSources } from '../../../src/operations/mounts/apply-plans.ts'
-import type { ChangeRules } from '../../../src/operations/mounts/check-changes.ts'
-import { prepareMounts } from '../../../src/operations/mounts/observe-mounts.ts'
+import {
+  describeMountChanges,
+  judgeMounts,
+  listOutdatedServices,
+} from '../../../src/operations/mounts/judge-mounts.ts'
+import type { MountDeps } from '../../../src/operations/mounts/mount-deps.ts'
+import { type ChangeRules, observeMounts } from '../../../src/operations/mounts/observe-mounts.ts'
+import { confirmVerdicts } from '../../../src/operations/up/confirm-verdicts.ts'
+import { sendMounts } from '../../../src/operations/up/service-specs.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
 import { resolveMounts } from '../../../src/runtime/mounts/resolve-mounts.ts'
 import { toServiceSpec } from '../../../src/spec/compose/service-spec.ts'
@@ -131,7 +138,7 @@ export const openFolderCluster = async (t: TestContext, { isOnHost = false } = {
       state.said += chunk
     }
     const err = createScreen({ write, ...state.screen } as never, {})
-    const { plans, changes } = await prepareMounts(project, Object.fromEntries(drafts), options, {
+    const deps = {
       host,
       cluster,
       engines: state.reachable.map(({ docker, id }) => ({
@@ -144,8 +151,10 @@ export const openFolderCluster = async (t: TestContext, { isOnHost = false } = {
       probeProgram: 'probe',
       progress: createProgress(err),
       context: { err, signal: state.stop.signal },
-      isDryRun,
-    } as never)
+    } as unknown as MountDeps
+    const mounts = await observeMounts(project, Object.fromEntries(drafts), options, deps)
+    await confirmVerdicts(judgeMounts({ project, cluster: deps.cluster, mounts }), deps)
+    const plans = isDryRun ? mounts.plans : await sendMounts(project, mounts, deps)
     const specs: Record<string, ServiceSpec> = {}
     for (const [name] of drafts) {
       const own = plans.filter(({ mount }) => mount.service === name)
@@ -153,11 +162,13 @@ export const openFolderCluster = async (t: TestContext, { isOnHost = false } = {
       specs[name] = withPaths(toServiceSpec({ ...project, services }, name, inputs), own)
       if (!isDryRun) await deploy(name, specs[name], imageVolumes)
     }
-    const warnings = changes.warnings.map((line) => line.replace(/^\S+ /, ''))
+    const warnings = describeMountChanges({ project, mounts }).map((line) =>
+      line.replace(/^\S+ /, ''),
+    )
     return {
       plans,
       warnings,
-      outdated: changes.outdated,
+      outdated: listOutdatedServices(mounts),
       said: state.said,
       spec: specs['db']!,
       specs,

@@ -14,6 +14,7 @@ import { findLeftoverVolumes } from '../../../src/runtime/volumes/leftover-volum
 import type { PlacementView } from '../../../src/views/placement-view.ts'
 import { createStockedHost, hostView, serviceView } from '../../cli/stocked-host.ts'
 import { PROJECT_LABEL } from '../../runtime/stocked-engine.ts'
+import { capabilitiesOf } from '../../support/host-versions.ts'
 import { extendEngine } from './compose-engine.ts'
 import { composeLabels } from './compose-labels.ts'
 
@@ -49,7 +50,7 @@ export const createComposeSite = async (t: TestContext) => {
   const { docker, answers, placement } = host
   const { networks, extrasOf } = extendEngine(docker)
   const node = await host.startNode()
-  placement['hosts'] = [hostView('h1', { capabilities: ['releases'] })]
+  placement['hosts'] = [hostView('h1', { capabilities: capabilitiesOf('current') })]
 
   /** `shop/db/1` runs as `shop-db-1`, in the network of its project. */
   const compose = async (key: string, stock: Parameters<typeof host.run>[2] = {}) => {

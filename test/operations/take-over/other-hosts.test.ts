@@ -1,16 +1,20 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { createHostClient } from '../../../src/connect/api/host-client.ts'
-import { saveCluster } from '../../../src/connect/clusters/cluster-store.ts'
 import { DockerError } from '../../../src/drivers/docker/errors.ts'
 import type { CommandError } from '../../../src/lib/command-error.ts'
 import { createScreen } from '../../../src/lib/terminal/screen.ts'
 import { requireProject } from '../../../src/operations/project/find-project.ts'
-import { checkOtherHosts } from '../../../src/operations/take-over/other-hosts.ts'
+import {
+  checkComposeOnOtherHosts,
+  observeOtherHosts,
+} from '../../../src/operations/take-over/other-hosts.ts'
+import { connectToNoCluster } from '../../../src/operations/up/observe/means.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
 import type { PlacementView } from '../../../src/views/placement-view.ts'
 import { createStockedHost, hostView, serviceView } from '../../cli/stocked-host.ts'
 import { createStockedEngine, PROJECT_LABEL } from '../../runtime/stocked-engine.ts'
+import { confirmIn } from '../up/verdicts.ts'
 import { composeLabels } from './compose-labels.ts'
 
 const FILE = JSON.stringify({ name: 'shop', services: { db: { image: 'app' } } })
@@ -33,7 +37,6 @@ const createCluster = async (t: TestContext) => {
   local.placement['replicas'] = [{ project: 'blog', service: 'db', number: 1 }]
   local.answers['/v1/projects'] = { services: [serviceView('blog/db')] }
   const base = local.context()
-  local.env['XDG_CONFIG_HOME'] = base.cwd
   const project = await requireProject({}, base, 'up')
 
   /** What the check prints, with its refusal. Empty if `up` goes on in silence. */
@@ -42,20 +45,26 @@ const createCluster = async (t: TestContext) => {
       { id: 'h1', name: 'one', login: 'root@one.example' },
       { id: 'h2', name: 'two', login: 'ops@two.example', key: '/keys/two' },
     ]
-    if (isRemembered) await saveCluster({ name: 'prod', id: 'c1', hosts }, local.env)
     let output = ''
     const err = createScreen({ write: (text: string) => (output += text) } as never, {})
-    const engine = isRemembered ? { cluster: { name: 'prod' } as never } : {}
-    const host = createHostClient(local.docker, node, base.signal)
-    const connection = Promise.resolve({ host, cluster: local.placement as PlacementView })
-    await checkOtherHosts(
-      { project, isHere, options: { takeOver } },
-      isAlone ? undefined : connection,
-      { ...base, err, engine },
-      () => engines,
-    ).catch(({ code, message, facts }: CommandError) => {
-      output += `${code}: ${message}\n${facts['hint']}`
-    })
+    const context = { ...base, err }
+    const { host, cluster } = isAlone
+      ? connectToNoCluster(local.docker, base.signal)
+      : {
+          host: createHostClient(local.docker, node, base.signal),
+          cluster: local.placement as PlacementView,
+        }
+    const compose = isHere ? ('deployed' as const) : undefined
+    const search = { project, cluster, compose, options: { takeOver } }
+    const otherHosts = await observeOtherHosts(search, host, context, () =>
+      isAlone ? [] : engines,
+    )
+    const logins = isRemembered ? hosts : undefined
+    await confirmIn(context, checkComposeOnOtherHosts({ ...search, otherHosts, logins })).catch(
+      ({ code, message, facts }: CommandError) => {
+        output += `${code}: ${message}\n${facts['hint']}`
+      },
+    )
     return output
   }
   const deploy = (replicas: number): void => {

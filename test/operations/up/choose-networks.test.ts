@@ -1,14 +1,27 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { HostClient } from '../../../src/connect/api/host-client.ts'
-import { checkCapabilities } from '../../../src/operations/hosts/check-capabilities.ts'
-import { chooseNetworks } from '../../../src/operations/up/guards/choose-networks.ts'
+import {
+  checkNetworks,
+  chooseConverter,
+  observeNetworks,
+} from '../../../src/operations/up/guards/choose-networks.ts'
+import { refuseNewerServiceKeys } from '../../../src/operations/up/guards/newer-keys.ts'
 import { withCapabilityConstraints } from '../../../src/spec/versions/capabilities.ts'
 import type { HostView, PlacementView, ReplicaView } from '../../../src/views/placement-view.ts'
 import { IMAGE, loadProject } from '../../spec/compose/load-project.ts'
+import { capabilitiesOf } from '../../support/host-versions.ts'
+import { firstRefusal, listWarnings } from './verdicts.ts'
 
 const hostView = (name: string, more: Partial<HostView> = {}): HostView => ({
-  ...{ id: name, name, member: name, state: 'up', labels: {}, capabilities: ['networks'] },
+  ...{
+    id: name,
+    name,
+    member: name,
+    state: 'up',
+    labels: {},
+    capabilities: capabilitiesOf('current'),
+  },
   ...{ replicas: 0, fetching: [], warnings: [], ...more },
 })
 
@@ -33,10 +46,18 @@ const choose = async (
     docker: { listNetworks: async () => local },
     services: async () => services,
   } as unknown as HostClient
-  const { convert, warnings } = await chooseNetworks(project, cluster, host)
-  const web = withCapabilityConstraints(convert(project, 'web', { image: IMAGE, files: [] }))
-  checkCapabilities(cluster, 'shop', { web })
-  return { web, warnings: warnings.join('\n') }
+  const up = {
+    narrowed: project,
+    cluster,
+    networks: await observeNetworks(project, { host, cluster }),
+  }
+  const verdicts = checkNetworks(up)
+  if (firstRefusal(verdicts)) throw new Error(firstRefusal(verdicts))
+  const web = withCapabilityConstraints(
+    chooseConverter(up)(project, 'web', { image: IMAGE, files: [] }),
+  )
+  assert.deepEqual(refuseNewerServiceKeys({ project, specs: { web }, cluster }), [])
+  return { web, warnings: listWarnings(verdicts).join('\n') }
 }
 
 describe('up in a cluster with an old host', () => {

@@ -2,12 +2,8 @@ import assert from 'node:assert/strict'
 import { describe, type TestContext, test } from 'node:test'
 import { requireProject } from '../../../src/operations/project/find-project.ts'
 import { upProject } from '../../../src/operations/up/up-project.ts'
-import { VARIABLES_CAPABILITY } from '../../../src/spec/service/capabilities.ts'
-import {
-  advertisedCapabilities,
-  capabilityLabels,
-} from '../../../src/spec/versions/capabilities.ts'
 import { hostView } from '../../cli/stocked-host.ts'
+import { capabilitiesOf } from '../../support/host-versions.ts'
 import { alerts, hook, OTHER, openShop } from './previewed-shop.ts'
 
 describe('a variable that has lost its value', () => {
@@ -134,11 +130,8 @@ describe('a variable that has lost its value', () => {
   test('is deployed with missing_variables=warn, and through an older node', async (t) => {
     const [warning, older] = [await refusing(t, 'user: $KEY'), await refusing(t, 'user: $KEY')]
     warning.answers['/v1/settings'] = { settings: { missing_variables: 'warn' } }
-    const capabilities = advertisedCapabilities(capabilityLabels()).filter(
-      (name) => name !== VARIABLES_CAPABILITY,
-    )
-    delete older.answers['/v1/settings']
-    older.placement['hosts'] = [hostView('h1', { capabilities })]
+    older.answers['/v1/settings'] = { settings: {} }
+    older.placement['hosts'] = [hostView('h1', { capabilities: capabilitiesOf('1.9.4') })]
     assert.deepEqual([await warning.isRefused(), await older.isRefused()], [false, false])
   })
 

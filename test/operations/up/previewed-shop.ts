@@ -37,9 +37,11 @@ export const openShop = async (t: TestContext) => {
   const route = (action: string, toJSON: () => object) => {
     host.answers[`/v1/projects/shop/${action}`] = { toJSON }
   }
+  const listServices = () => toServiceViews(sim.host('h1').view!, new Map())
+  host.answers['/v1/projects'] = { toJSON: () => ({ services: listServices() }) }
   route('preview', () => {
     const [{ table, view }, { services, ...request }] = [sim.host('h1'), lastBody()]
-    const current = { table, view: view!, services: toServiceViews(view!, new Map()) }
+    const current = { table, view: view!, services: listServices() }
     return previewUp(current, 'shop', { services }, request)
   })
   route('up', () => {

@@ -1,9 +1,9 @@
 // The specs that `up` on the host h1 makes of a project, without an engine.
 import { withPaths } from '../../../src/operations/mounts/apply-plans.ts'
+import { listPlacedMounts } from '../../../src/operations/mounts/observe-mounts.ts'
 import type { PathFacts } from '../../../src/operations/mounts/path-facts.ts'
 import { planHostPath } from '../../../src/operations/mounts/plan-host-path.ts'
 import { planProjectFile } from '../../../src/operations/mounts/plan-project-file.ts'
-import { listPlacedMounts } from '../../../src/operations/mounts/observe-mounts.ts'
 import type { Specs } from '../../../src/operations/up/adjust-specs.ts'
 import { EMPTY_FOLDER_HASH, type PathScan } from '../../../src/runtime/mounts/probe/scan-path.ts'
 import type { LoadedProject } from '../../../src/spec/compose/load/open-project.ts'

@@ -1,48 +1,57 @@
-// What `up` does while a host of the cluster has only the legacy network. Loaded only then.
+// Up to 1.0.0, for running hosts. Such a host has no Compose networks, so while it is a member, `up`
+// puts projects on the one network that all of them share.
 
 import type { HostClient } from '../../../connect/api/host-client.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
 import { namesCapability } from '../../../spec/legacy/reason-sentences.ts'
-import { findLegacyObstacles, toLegacySpec } from '../../../spec/legacy/shared-network-spec.ts'
-import { NETWORKS_CAPABILITY } from '../../../spec/service/capabilities.ts'
-import type { HostView, PlacementView } from '../../../views/placement-view.ts'
+import type { PlacementView } from '../../../views/placement-view.ts'
 import { describeUpdates } from '../../hosts/refuse-older-hosts.ts'
-import { throwIfAny } from '../../up/checks.ts'
+import { refusal, refuseFindings, type Verdict, warning } from '../../up/plan/verdict.ts'
 import type { SpecConverter } from '../../up/service-specs.ts'
+import { findOldHosts } from './released-keys.ts'
 
 const LEGACY_LIMITS =
   "services are not isolated from each other or from other projects, internal networks reach out, subnets and fixed addresses are ignored, and programs do not see their clients' addresses"
 
 /** `convert` is absent if the project has its networks already, and so keeps them. */
-export const chooseForOldHosts = async (
+export type SharedNetworkChoice = { convert?: SpecConverter; verdicts: readonly Verdict[] }
+
+/** Undefined if all hosts have Compose networks. */
+export const chooseBesideOldHosts = async (
   project: LoadedProject,
-  oldHosts: readonly HostView[],
   cluster: PlacementView,
   host: Pick<HostClient, 'services'>,
-): Promise<{ convert?: SpecConverter; warning: string }> => {
+): Promise<SharedNetworkChoice | undefined> => {
+  const oldHosts = findOldHosts(cluster, project.name, '1.1.0')
+  if (oldHosts.length === 0) return undefined
   const names = oldHosts.map(({ name }) => name).join(', ')
   const cause = `the Serfnode on ${names} is too old for Compose networks`
   const hint = describeUpdates(oldHosts)
   if (isRuledOutHere(project.name, cluster)) {
-    throw new CommandError('conflict', `${project.name} has its own networks, but ${cause}`, {
-      hint: `${hint}; or run this command on another host`,
-    })
+    const error = new CommandError(
+      'conflict',
+      `${project.name} has its own networks, but ${cause}`,
+      {
+        hint: `${hint}; or run this command on another host`,
+      },
+    )
+    return { verdicts: [refusal(error)] }
   }
   const services = await host.services()
   if (services.some((service) => service.project === project.name && service.networks))
-    return { warning: `${cause}, so no service of ${project.name} can run there; ${hint}` }
-  throwIfAny(
-    project,
-    findLegacyObstacles(project).map(({ path, message }) => ({
-      path,
-      message: `${message} cannot run while ${cause}; ${hint}`,
-    })),
+    return {
+      verdicts: [warning(`${cause}, so no service of ${project.name} can run there; ${hint}`)],
+    }
+  const { findLegacyObstacles, toLegacySpec } = await import(
+    '../../../spec/legacy/shared-network-spec.ts'
   )
-  return {
-    convert: toLegacySpec,
-    warning: `${cause}, so ${project.name} runs on the one network that all projects share: ${LEGACY_LIMITS}; ${hint}, then run serfnode up again`,
-  }
+  const obstacles = findLegacyObstacles(project).map(({ path, message }) => ({
+    path,
+    message: `${message} cannot run while ${cause}; ${hint}`,
+  }))
+  const text = `${cause}, so ${project.name} runs on the one network that all projects share: ${LEGACY_LIMITS}; ${hint}, then run serfnode up again`
+  return { convert: toLegacySpec, verdicts: [...refuseFindings(project, obstacles), warning(text)] }
 }
 
 /**
@@ -51,6 +60,5 @@ export const chooseForOldHosts = async (
  */
 const isRuledOutHere = (project: string, { self, replicas }: PlacementView): boolean =>
   replicas.some(
-    (replica) =>
-      replica.project === project && namesCapability(replica.unfit[self], NETWORKS_CAPABILITY),
+    (replica) => replica.project === project && namesCapability(replica.unfit[self], 'networks'),
   )

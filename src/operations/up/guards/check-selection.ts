@@ -6,6 +6,7 @@ import { type Finding, findIf, under } from '../../../spec/compose/parse/context
 import { usedResources } from '../../../spec/compose/parse-project.ts'
 import { sharedService } from '../../../spec/keys/key.ts'
 import type { ReplicaView } from '../../../views/placement-view.ts'
+import { refuseFindings, type Verdict } from '../plan/verdict.ts'
 
 type DeployedReplica = Pick<ReplicaView, 'project' | 'service' | 'status'>
 
@@ -28,6 +29,13 @@ export const narrowProject = (
   const used = usedResources({ ...project, services }, project.services)
   return { ...project, services, networks: {}, volumes: {}, configs: {}, secrets: {}, ...used }
 }
+
+export const refuseSelectionConflicts = (up: {
+  project: LoadedProject
+  narrowed: LoadedProject
+  cluster: { replicas: readonly DeployedReplica[] }
+}): Verdict[] =>
+  refuseFindings(up.project, findSelectionConflicts(up.project, up.narrowed, up.cluster.replicas))
 
 /** What the services of `narrowed` lack from the rest of the project, or would take from it. */
 export const findSelectionConflicts = (

@@ -1,54 +1,70 @@
 // The checks of volumes that exist before `up`. The host that takes the command may not be the one that has them.
 
-import { describeLogin, requireCluster } from '../../../connect/clusters/cluster-store.ts'
+import { describeLogin, type RememberedHost } from '../../../connect/clusters/cluster-store.ts'
+import type { DockerVolume } from '../../../drivers/docker/api/volumes.ts'
 import type { Docker } from '../../../drivers/docker/client.ts'
-import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
 import type { ComposeProject } from '../../../spec/compose/model.ts'
 import { findIf } from '../../../spec/compose/parse/context.ts'
-import type { OperationContext } from '../../context.ts'
-import type { ClusterConnection } from '../../images/cluster-images.ts'
-import { keepsReleases } from '../../releases/read-releases.ts'
-import { assertExternalsExist, throwIfAny } from '../checks.ts'
+import { refuseMissingExternals } from '../checks.ts'
+import type { UpPreview } from '../observe/read-preview.ts'
+import type { ClusterRequest } from '../observe/request.ts'
+import { refuseFindings, type Verdict } from '../plan/verdict.ts'
+import { configuredVolumes } from './changed-volumes.ts'
 
-/** The engine would create an empty volume in the place of a missing one. Without `connection`, it is all there is. */
-export const checkExternalVolumes = async (
+/** Each list is empty unless a rule needs it. */
+export type VolumeFacts = {
+  local: readonly DockerVolume[]
+  /** With the ids of the hosts among which the scheduler would choose. */
+  placed: readonly { key: string; name: string; hasGlobalUser: boolean; hosts: readonly string[] }[]
+}
+
+type VolumeRequest = Pick<ClusterRequest, 'narrowed' | 'cluster'> & {
+  logins: readonly RememberedHost[] | undefined
+}
+
+export const observeVolumes = async (
+  { narrowed, cluster, logins }: VolumeRequest,
   docker: Docker,
-  project: ComposeProject,
-  connection?: Promise<ClusterConnection>,
-): Promise<void> => {
-  if (!Object.values(project.volumes ?? {}).some(({ external }) => external)) return
-  const [local, elsewhere = []] = await Promise.all([
-    docker.listVolumes(),
-    connection?.then(async (connected) =>
-      (await locateVolumes(project, connected)).filter(
-        ({ hosts, hasGlobalUser }) =>
-          !hasGlobalUser && hosts.length > 0 && !hosts.includes(connected.cluster.self),
-      ),
+  readStored: () => Promise<UpPreview | undefined>,
+): Promise<VolumeFacts> => {
+  const placed = listPlacedVolumes(narrowed)
+  const hasExternal = Object.values(narrowed.volumes ?? {}).some(({ external }) => external)
+  const mayBeDuplicate = logins && !placed.every(({ name }) => isUsed(name, cluster))
+  const [local, stored] = await Promise.all([
+    hasExternal || configuredVolumes(narrowed).length > 0 ? docker.listVolumes() : [],
+    hasExternal || mayBeDuplicate ? readStored() : undefined,
+  ])
+  const hostsOf = (volume: string) => stored?.volume_hosts?.find(({ name }) => name === volume)
+  return { local, placed: placed.map((it) => ({ ...it, hosts: hostsOf(it.name)?.hosts ?? [] })) }
+}
+
+/** The engine would create an empty volume in the place of a missing external one. */
+export const refuseMissingVolumes = ({
+  narrowed,
+  cluster,
+  volumes,
+}: VolumeRequest & { volumes: VolumeFacts }): Verdict[] =>
+  refuseMissingExternals(narrowed, 'volumes', [
+    ...volumes.local.map(({ Name }) => ({ name: Name })),
+    ...volumes.placed.filter(
+      ({ hosts, hasGlobalUser }) =>
+        !hasGlobalUser && hosts.length > 0 && !hosts.includes(cluster.self),
     ),
   ])
-  assertExternalsExist(project, 'volumes', [
-    ...local.map(({ Name }) => ({ name: Name })),
-    ...elsewhere,
-  ])
-}
 
 /**
  * Of several volumes with one name that the cluster has never used, `up` takes that of its own host.
- * In a remembered cluster that is an arbitrary host, so the user has to choose. Throws ConfigError.
+ * In a remembered cluster that is an arbitrary host, so the user has to choose.
  */
-export const checkDuplicateVolumes = async (
-  project: LoadedProject,
-  connection: Promise<ClusterConnection>,
-  { engine, env }: OperationContext,
-): Promise<void> => {
-  if (!engine.cluster) return
-  const connected = await connection
-  const { volumes: used = [] } = connected.cluster
-  const isUsed = ({ name }: { name: string }): boolean => used.some((each) => each.name === name)
-  if (listPlacedVolumes(project).every(isUsed)) return
-  const { hosts: logins } = await requireCluster(engine.cluster.name, env)
-  const findings = (await locateVolumes(project, connected)).flatMap(({ key, name, hosts }) => {
-    const holders = connected.cluster.hosts.filter(({ id }) => hosts.includes(id))
+export const refuseDuplicateVolumes = ({
+  narrowed,
+  cluster,
+  logins,
+  volumes,
+}: VolumeRequest & { volumes: VolumeFacts }): Verdict[] => {
+  if (!logins) return []
+  const findings = volumes.placed.flatMap(({ key, name, hosts }) => {
+    const holders = cluster.hosts.filter(({ id }) => hosts.includes(id))
     const lines = [
       `${name} is on ${holders.map((host) => host.name).join(' and ')}, so a service could start on outdated data`,
       'deploy once without -c, through the host that has the current data:',
@@ -56,10 +72,13 @@ export const checkDuplicateVolumes = async (
         (host) => `  ${host.name}: ${describeLogin(logins.find(({ id }) => id === host.id))}`,
       ),
     ]
-    return findIf(holders.length > 1 && !isUsed({ name }), ['volumes', key], lines.join('\n'))
+    return findIf(holders.length > 1 && !isUsed(name, cluster), ['volumes', key], lines.join('\n'))
   })
-  throwIfAny(project, findings)
+  return refuseFindings(narrowed, findings)
 }
+
+const isUsed = (volume: string, { volumes = [] }: VolumeRequest['cluster']): boolean =>
+  volumes.some(({ name }) => name === volume)
 
 /** The volumes that decide where their services run. A global service has one on each host. */
 const listPlacedVolumes = ({ volumes = {}, services }: ComposeProject) =>
@@ -71,14 +90,3 @@ const listPlacedVolumes = ({ volumes = {}, services }: ComposeProject) =>
     const hasGlobalUser = globals.length > 0
     return hasGlobalUser && globals.length === users.length ? [] : { key, name, hasGlobalUser }
   })
-
-/** With the ids of the hosts among which the scheduler would choose. A node before 1.7.1 names none. */
-const locateVolumes = async (project: ComposeProject, { host, cluster }: ClusterConnection) => {
-  const preview = keepsReleases(cluster)
-    ? await host.post(`/v1/projects/${project.name}/preview`, { services: {} })
-    : undefined
-  return listPlacedVolumes(project).map((volume) => ({
-    ...volume,
-    hosts: preview?.volume_hosts?.find(({ name }) => name === volume.name)?.hosts ?? [],
-  }))
-}

@@ -1,7 +1,6 @@
 // Decides from the state of the cluster and of this engine how a project's services are connected.
 
 import type { HostClient } from '../../../connect/api/host-client.ts'
-import { findHostNode } from '../../../connect/nodes/find-host.ts'
 import type { DockerNetwork } from '../../../drivers/docker/api/networks.ts'
 import type { Docker } from '../../../drivers/docker/client.ts'
 import { LABEL } from '../../../runtime/labels.ts'
@@ -17,66 +16,65 @@ import type {
 } from '../../../spec/compose/networks/network-definition.ts'
 import { locateFinding } from '../../../spec/compose/parse/context.ts'
 import { toServiceSpec } from '../../../spec/compose/service-spec.ts'
-import { NETWORKS_CAPABILITY } from '../../../spec/service/capabilities.ts'
 import { HOST_BINDING_OPTION } from '../../../spec/service/host-ports.ts'
 import { formatProblem } from '../../../spec/yaml/config-error.ts'
 import type { PlacementView } from '../../../views/placement-view.ts'
-import { findHostsWithout } from '../../hosts/check-capabilities.ts'
+import { chooseBesideOldHosts, type SharedNetworkChoice } from '../../legacy/up/shared-network.ts'
 import { isComposeContainer } from '../../take-over/compose-containers.ts'
-import { assertExternalsExist, throwIfAny } from '../checks.ts'
+import { refuseMissingExternals } from '../checks.ts'
+import type { ClusterRequest } from '../observe/request.ts'
+import { refuseFindings, type Verdict, warning } from '../plan/verdict.ts'
 import type { SpecConverter } from '../service-specs.ts'
 
-export type NetworkChoice = { convert: SpecConverter; warnings: readonly string[] }
-
-/** Fails before a node is started whose cluster would be empty, and so could have no network. */
-export const checkNetworksWithoutNode = async (
-  docker: Docker,
-  project: ComposeProject,
-  env: NodeJS.ProcessEnv,
-): Promise<void> => {
-  if (!Object.values(project.networks ?? {}).some(({ external }) => external)) return
-  if (env['PEER'] || env['SERFNODE_CLUSTER'] || (await findHostNode(docker))) return
-  assertExternalsExist(project, 'networks', await readLocalNetworks(docker, project))
+export type NetworkFacts = {
+  local: readonly LocalNetwork[]
+  /** Only while a host has no Compose networks. */
+  besideOldHosts: SharedNetworkChoice | undefined
 }
 
-export const chooseNetworks = async (
+type NetworkedUp = Pick<ClusterRequest, 'narrowed' | 'cluster'> & { networks: NetworkFacts }
+
+export const observeNetworks = async (
   project: LoadedProject,
-  cluster: PlacementView,
-  host: Pick<HostClient, 'services'> & { docker: NetworkReader },
-): Promise<NetworkChoice> => {
-  const oldHosts = findHostsWithout(NETWORKS_CAPABILITY, cluster, project.name)
-  const local = await readLocalNetworks(host.docker, project)
-  const warnings: string[] = []
-  if (oldHosts.length > 0) {
-    const { chooseForOldHosts } = await import('../../legacy/up/shared-network.ts')
-    const { convert, warning } = await chooseForOldHosts(project, oldHosts, cluster, host)
-    warnings.push(warning)
-    if (convert) {
-      assertExternalsExist(project, 'networks', local)
-      return { convert, warnings }
-    }
-  }
-  const { networks: shared = [] } = cluster
-  assertExternalsExist(project, 'networks', [...local, ...shared])
-  const existingNetworks = findExistingNetworks(project, shared, local)
-  throwIfAny(project, findScopeProblems(project, existingNetworks))
-  const { inactiveServices, locate } = project.source
+  {
+    host,
+    cluster,
+  }: { host: Pick<HostClient, 'services'> & { docker: NetworkReader }; cluster: PlacementView },
+): Promise<NetworkFacts> => ({
+  local: await readLocalNetworks(host.docker, project),
+  besideOldHosts: await chooseBesideOldHosts(project, cluster, host),
+})
+
+export const checkNetworks = (up: NetworkedUp): Verdict[] => {
+  const { narrowed: project, cluster, networks } = up
+  const { verdicts = [], convert } = networks.besideOldHosts ?? {}
+  if (convert) return [...verdicts, ...refuseMissingExternals(project, 'networks', networks.local)]
+  const existing = findExistingNetworks(up)
   const findings = [
-    ...findNetworkWarnings(project, existingNetworks),
+    ...findNetworkWarnings(project, existing),
     ...Object.entries(project.networks ?? {}).flatMap(([key, { name, external }]) =>
-      !external && existingNetworks.has(name)
+      !external && existing.has(name)
         ? { path: ['networks', key], message: describeForeign(name) }
         : [],
     ),
   ]
-  return {
-    convert: (resolved, name, inputs) =>
-      toServiceSpec(resolved, name, { ...inputs, existingNetworks, inactiveServices }),
-    warnings: [
-      ...warnings,
-      ...findings.map((found) => formatProblem(locateFinding(found, locate))),
-    ],
-  }
+  return [
+    ...verdicts,
+    ...refuseMissingExternals(project, 'networks', [
+      ...networks.local,
+      ...(cluster.networks ?? []),
+    ]),
+    ...refuseFindings(project, findScopeProblems(project, existing)),
+    ...findings.map((found) => warning(formatProblem(locateFinding(found, project.source.locate)))),
+  ]
+}
+
+export const chooseConverter = (up: NetworkedUp): SpecConverter => {
+  const existingNetworks = findExistingNetworks(up)
+  const { inactiveServices } = up.narrowed.source
+  const convert: SpecConverter = (project, name, inputs) =>
+    toServiceSpec(project, name, { ...inputs, existingNetworks, inactiveServices })
+  return up.networks.besideOldHosts?.convert ?? convert
 }
 
 const describeForeign = (name: string): string =>
@@ -116,11 +114,11 @@ const readLocalNetworks = async (
 }
 
 /** The cluster's network wins over a local one of the same name: its other users are on it. */
-const findExistingNetworks = (
-  { networks = {} }: ComposeProject,
-  shared: NonNullable<PlacementView['networks']>,
-  local: readonly LocalNetwork[],
-): ExistingNetworks =>
+const findExistingNetworks = ({
+  narrowed: { networks = {} },
+  cluster: { networks: shared = [] },
+  networks: { local },
+}: NetworkedUp): ExistingNetworks =>
   new Map(
     Object.values(networks).flatMap(({ name, external }): [string, ExistingNetwork][] => {
       const inCluster = shared.find((network) => network.name === name)

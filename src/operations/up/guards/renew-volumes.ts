@@ -1,4 +1,5 @@
 import type { HostClient } from '../../../connect/api/host-client.ts'
+import { toHostEngines } from '../../../connect/engine/cluster-engines.ts'
 import {
   connectOtherEngines,
   describeUnreachable,
@@ -11,64 +12,34 @@ import { findLeftoverVolumes } from '../../../runtime/volumes/leftover-volumes.t
 import { SHARED_DIR } from '../../../runtime/volumes/owned-volumes.ts'
 import { removeVolumeIfFree } from '../../../runtime/volumes/remove-volume.ts'
 import { hostBoundResources } from '../../../spec/service/service-spec.ts'
-import type { PlacementView } from '../../../views/placement-view.ts'
 import { type RemovalDeps, removeServices } from '../../down/remove-services.ts'
 import { forgetVolumes } from '../../volumes/forget-volumes.ts'
-import type { Specs } from '../adjust-specs.ts'
+import { isForced, type Specs } from '../adjust-specs.ts'
+import type { ClusterRequest } from '../observe/request.ts'
+import { refusal, type Verdict } from '../plan/verdict.ts'
 
-/**
- * Makes the next containers of these services start with empty anonymous volumes. A service that
- * has some is removed first. As in Compose, the old volumes stay on the engine without an owner.
- */
-export const disownAnonymousVolumes = async (
-  project: string,
-  specs: Specs,
-  deps: RemovalDeps,
-): Promise<void> => {
-  const { host } = deps
-  const renewed = await findRenewedServices(project, specs, host)
-  if (renewed.length > 0) await removeServices(project, renewed, deps)
-  await forgetVolumes(
-    host,
-    (volume) =>
-      volume.number !== undefined &&
-      volume.project === project &&
-      Object.hasOwn(specs, volume.service),
-  )
-  for (const docker of [host.docker, ...(await connectOtherEngines(host))]) {
-    for (const { child, marker } of findLeftoverVolumes(await docker.listVolumes()))
-      if (selectService(child, project, specs).length > 0) await removeVolumeIfFree(docker, marker)
-  }
+export type Renewal = {
+  /** The services to which `--renew-anon-volumes` applies. */
+  services: readonly string[]
+  /** Those of them that have anonymous volumes, and so are removed first. */
+  removed: readonly string[]
 }
 
-/** Those of the services that have anonymous volumes. Throws CommandError if one cannot be renewed. */
-export const findRenewedServices = async (
-  project: string,
-  specs: Specs,
-  host: HostClient,
-): Promise<string[]> => {
-  const services = Object.keys(specs)
-  const placement = await host.hosts()
-  const { hosts, replicas } = placement
-  const unreachable = hosts.find(
-    (other) =>
-      !isHostReachable(other) &&
-      replicas.some(
-        (replica) =>
-          replica.host === other.id &&
-          replica.project === project &&
-          services.includes(replica.service),
-      ),
-  )
-  if (unreachable)
-    throw new CommandError(
-      'conflict',
-      `cannot renew the volumes on ${unreachable.name}: it ${describeUnreachable(unreachable)}`,
-    )
+type RenewingUp = Pick<ClusterRequest, 'selected' | 'options' | 'cluster'> & {
+  project: { name: string }
+  specs: Specs
+}
 
-  const engines = [host.docker, ...(await connectOtherEngines(host))]
+export const observeRenewal = async (
+  { project, selected, options, cluster }: RenewingUp,
+  client: HostClient,
+): Promise<Renewal> => {
+  if (!options.renewAnonVolumes || cluster.hosts.length === 0) return { services: [], removed: [] }
+  const services = selected.filter((name) => isForced(name, options))
   const containers = await Promise.all(
-    engines.map((docker) => docker.listContainers({ all: true, labels: [LABEL.replica] })),
+    toHostEngines(client, cluster).map(({ docker }) =>
+      docker.listContainers({ all: true, labels: [LABEL.replica] }),
+    ),
   )
   const owners = containers
     .flat()
@@ -77,37 +48,65 @@ export const findRenewedServices = async (
         ({ Name = '', Destination }) => isAnonymousVolume(Name) && Destination !== SHARED_DIR,
       ),
     )
-    .flatMap(({ Labels }) => selectService(Labels[LABEL.replica], project, specs))
-  assertPathsAreLocal(project, owners, specs, placement)
-  return [...new Set(owners)]
+    .flatMap(({ Labels }) => selectService(Labels[LABEL.replica], project.name, services))
+  return { services, removed: [...new Set(owners)] }
 }
 
-const selectService = (replicaId: string | undefined, project: string, specs: Specs): string[] => {
-  const slot = parseReplicaId(replicaId ?? '')
-  return slot.project === project && Object.hasOwn(specs, slot.service) ? [slot.service] : []
+export const refuseImpossibleRenewal = ({
+  project,
+  specs,
+  cluster: { self, hosts, replicas },
+  renewal,
+}: Pick<RenewingUp, 'project' | 'specs' | 'cluster'> & { renewal: Renewal }): Verdict[] =>
+  renewal.services.flatMap((name) => {
+    const own = replicas.filter((it) => it.project === project.name && it.service === name)
+    const homes = hosts.filter(({ id }) => own.some(({ host }) => host === id))
+    const away = homes.find((host) => !isHostReachable(host))
+    if (away) {
+      const message = `cannot renew the volumes on ${away.name}: it ${describeUnreachable(away)}`
+      return refusal(new CommandError('conflict', message))
+    }
+    // A service that is removed and deployed again would use this host's paths, which lack its data.
+    const [resource] =
+      renewal.removed.includes(name) && specs[name] ? hostBoundResources(specs[name]) : []
+    const [home] = homes
+    if (!resource || !home || homes.some(({ id }) => id === self)) return []
+    const message = `cannot renew the volumes of ${name}: it uses the ${resource} of ${home.name}`
+    return refusal(
+      new CommandError('conflict', message, { hint: `run this command on ${home.name}` }),
+    )
+  })
+
+/**
+ * Makes the next containers of these services start with empty anonymous volumes. As in Compose, the
+ * old volumes stay on the engine without an owner.
+ */
+export const disownAnonymousVolumes = async (
+  project: string,
+  { services, removed }: Renewal,
+  deps: RemovalDeps,
+): Promise<void> => {
+  const { host } = deps
+  await removeServices(project, removed, deps)
+  await forgetVolumes(
+    host,
+    (volume) =>
+      volume.number !== undefined &&
+      volume.project === project &&
+      services.includes(volume.service),
+  )
+  for (const docker of [host.docker, ...(await connectOtherEngines(host))]) {
+    for (const { child, marker } of findLeftoverVolumes(await docker.listVolumes()))
+      if (selectService(child, project, services).length > 0)
+        await removeVolumeIfFree(docker, marker)
+  }
 }
 
-/** A service that is removed and deployed again would use this host's paths, which lack its data. */
-export const assertPathsAreLocal = (
+const selectService = (
+  replicaId: string | undefined,
   project: string,
   services: readonly string[],
-  specs: Specs,
-  { self, hosts, replicas }: Pick<PlacementView, 'self' | 'hosts' | 'replicas'>,
-): void => {
-  for (const [name, spec] of Object.entries(specs)) {
-    const [resource] = hostBoundResources(spec)
-    if (!services.includes(name) || resource === undefined) continue
-    const hostIds = replicas
-      .filter((replica) => replica.project === project && replica.service === name)
-      .map(({ host }) => host)
-    const home = hosts.find(({ id }) => hostIds.includes(id))
-    if (!home || hostIds.includes(self)) continue
-    throw new CommandError(
-      'conflict',
-      `cannot renew the volumes of ${name}: it uses the ${resource} of ${home.name}`,
-      {
-        hint: `run this command on ${home.name}`,
-      },
-    )
-  }
+): string[] => {
+  const slot = parseReplicaId(replicaId ?? '')
+  return slot.project === project && services.includes(slot.service) ? [slot.service] : []
 }

@@ -1,14 +1,19 @@
 // What a file asks of standby copies that this cluster cannot give. Hosts may be added later, so `up` goes on.
+
 import type { StandbyPolicy } from '../../../spec/service/standby.ts'
+import { type Verdict, warning } from '../plan/verdict.ts'
 
 const MIN_FAILOVER_HOSTS = 3
 
-export const listStandbyWarnings = (
-  specs: Readonly<
-    Record<string, { standby?: Pick<StandbyPolicy, 'host' | 'failover'> | undefined }>
-  >,
-  hosts: readonly { name: string }[],
-): string[] =>
+type Standbys = Readonly<
+  Record<string, { standby?: Pick<StandbyPolicy, 'host' | 'failover'> | undefined }>
+>
+type Hosts = readonly { name: string }[]
+
+export const warnOfUnmetStandby = (up: { specs: Standbys; cluster: { hosts: Hosts } }): Verdict[] =>
+  listStandbyWarnings(up.specs, up.cluster.hosts).map(warning)
+
+export const listStandbyWarnings = (specs: Standbys, hosts: Hosts): string[] =>
   Object.entries(specs).flatMap(([service, { standby }]) => {
     if (!standby) return []
     if (hosts.length < 2) return `${service} gets no standby copy until there is a second host`

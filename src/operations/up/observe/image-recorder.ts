@@ -49,7 +49,8 @@ export const createImageRecorder = (project: LoadedProject, engine: Docker) => {
   return {
     supplier,
     docker: { ...engine, inspectImage } satisfies Docker,
-    steps: (): ImageStep[] => [...steps.values()].map(({ image, action }) => ({ image, action })),
+    listPendingImages: (): ImageStep[] =>
+      [...steps.values()].map(({ image, action }) => ({ image, action })),
   }
 }
 

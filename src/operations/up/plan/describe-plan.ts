@@ -1,6 +1,6 @@
 // The plan of an `up` in words. Pure.
 
-import type { UpPlan } from './list-changes.ts'
+import type { UpChanges } from './list-changes.ts'
 import type { ServicePlan } from './service-plans.ts'
 import type { SettingChange } from './setting-changes.ts'
 
@@ -22,7 +22,7 @@ const SETTING_NOUNS: Record<SettingChange['kind'], string> = {
 }
 
 /** For a dry run: one line for each change, in the order in which `up` makes them. */
-export const describePlan = (plan: UpPlan): string[] => {
+export const describePlan = (plan: UpChanges): string[] => {
   const lines = listSteps(plan, 'would').map((step) => `would ${formatStep(step)}`)
   const kept = plan.orphans.filter(({ is_removed }) => !is_removed).map(({ name }) => name)
   return [
@@ -34,7 +34,7 @@ export const describePlan = (plan: UpPlan): string[] => {
 }
 
 /** For `up` itself: the same changes, of which those that differ only in the name share a line. */
-export const summarizePlan = (plan: UpPlan): string[] => {
+export const summarizePlan = (plan: UpChanges): string[] => {
   const merged = new Map<string, PlanStep>()
   for (const [verb, name, rest = ''] of listSteps(plan, 'will')) {
     const [, earlier] = merged.get(verb + rest) ?? []
@@ -44,7 +44,7 @@ export const summarizePlan = (plan: UpPlan): string[] => {
 }
 
 /** What the list of changes leaves out. */
-export const listPlanNotes = ({ services, settings }: UpPlan): string[] => {
+export const listPlanNotes = ({ services, settings }: UpChanges): string[] => {
   const { length } = services.filter((service) => listServiceSteps(service).length === 0)
   return [
     ...(length > 0 ? [`${length} ${length === 1 ? 'service' : 'services'} unchanged`] : []),
@@ -59,7 +59,7 @@ const formatStep = ([verb, name, rest = '']: PlanStep): string => `${verb} ${nam
 const toSteps = (verb: string, names: readonly string[]): PlanStep[] =>
   names.map((name) => [verb, name])
 
-const listSteps = (plan: UpPlan, mood: Mood): PlanStep[] => [
+const listSteps = (plan: UpChanges, mood: Mood): PlanStep[] => [
   ...toSteps('start the node of', plan.starts_node ? ['this host'] : []),
   ...plan.images.map(({ image, action }): PlanStep => [`${IMAGE_VERBS[action]} image`, image]),
   ...toSteps(

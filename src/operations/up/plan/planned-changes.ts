@@ -1,11 +1,11 @@
 // The plan of `up --dry-run` as progress events. Pure.
 
 import type { ResourceAction, ResourceChange } from '../../../lib/terminal/resource-change.ts'
-import type { UpPlan } from './list-changes.ts'
+import type { UpChanges } from './list-changes.ts'
 import type { ServicePlan } from './service-plans.ts'
 
 /** It names services, since the plan does not tell which of their containers are affected. */
-export const listPlannedChanges = (plan: UpPlan): ResourceChange[] => [
+export const listPlannedChanges = (plan: UpChanges): ResourceChange[] => [
   ...plan.images.map(({ image, action }) =>
     change('Image', image, action === 'build' ? 'build' : 'pull'),
   ),

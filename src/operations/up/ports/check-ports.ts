@@ -22,6 +22,8 @@ import { formatProblem } from '../../../spec/yaml/config-error.ts'
 import type { PlacementView } from '../../../views/placement-view.ts'
 import { isComposeContainer } from '../../take-over/compose-containers.ts'
 import type { Specs } from '../adjust-specs.ts'
+import type { ClusterRequest } from '../observe/request.ts'
+import { refusal, type Verdict } from '../plan/verdict.ts'
 import { awaitProxyRemoval } from './await-proxy-removal.ts'
 import { findProgram, readListeners } from './listeners.ts'
 import {
@@ -33,7 +35,7 @@ import {
 } from './port-owners.ts'
 
 /** `takenBy` is undefined for a program that this user may not see. */
-type Conflict = {
+export type PortConflict = {
   port: WantedPort
   takenBy: string | undefined
   host: string
@@ -42,14 +44,22 @@ type Conflict = {
 
 const TIMEOUT_MS = 10_000
 
-export const checkPorts = async (
-  project: LoadedProject,
-  specs: Specs,
+type PublishingUp = Pick<ClusterRequest, 'project' | 'cluster'> & {
+  specs: Specs
+  /** Those of this engine. */
+  containers: readonly ContainerSummary[]
+}
+
+export const refuseTakenPort = (up: {
+  project: LoadedProject
+  portConflict: PortConflict | undefined
+}): Verdict[] => (up.portConflict ? [refusal(toError(up.project, up.portConflict))] : [])
+
+export const findPortConflict = async (
+  { project, specs, cluster, containers: localContainers }: PublishingUp,
+  ofIngress: readonly WantedPort[],
   node: HostClient,
-  cluster: PlacementView,
-  localContainers: readonly ContainerSummary[],
-  ofIngress: readonly WantedPort[] = [],
-): Promise<void> => {
+): Promise<PortConflict | undefined> => {
   const listPorts = (portsOf: (spec: ServiceSpec, name: string) => HostPort[]): WantedPort[] =>
     Object.entries(specs).flatMap(([service, spec]) =>
       // As in Compose, a container that is only created takes no port.
@@ -59,7 +69,7 @@ export const checkPorts = async (
   const here = listPorts((spec, service) =>
     runsElsewhere(project.name, service, cluster) ? [] : portsOnOwnHost(spec),
   )
-  if (everywhere.length + here.length === 0) return
+  if (everywhere.length + here.length === 0) return undefined
   const owners = toPortOwners(localContainers)
   const [newEverywhere = [], newHere = []] = [everywhere, here].map((ports) =>
     findNewPorts(ports, owners, project.name),
@@ -83,7 +93,7 @@ export const checkPorts = async (
   })
   const conflict = (await Promise.all(checks)).find(Boolean)
   node.signal.throwIfAborted()
-  if (conflict) throw toError(project, conflict)
+  return conflict
 }
 
 const runsElsewhere = (project: string, service: string, { replicas, self }: PlacementView) =>
@@ -97,7 +107,7 @@ const findConflict = async (
   project: string,
   wanted: readonly WantedPort[],
   signal: AbortSignal,
-): Promise<Conflict | undefined> => {
+): Promise<PortConflict | undefined> => {
   if (wanted.length === 0) return undefined
   const where = isLocal ? 'this host' : `the host ${host}`
   const containers = await docker.listContainers({ all: true })
@@ -131,7 +141,7 @@ const isStarting = async (docker: HostEngine['docker'], project: string, port: W
   )
 }
 
-const advise = ({ port, project }: Conflict): string => {
+const advise = ({ port, project }: PortConflict): string => {
   const freeing = 'free the port, which takes offline what is served there'
   if (project === INGRESS_PROJECT)
     return `give the service a route or another port; or remove all routes first, which takes their sites offline; or ${MOVE_INGRESS}`
@@ -139,7 +149,7 @@ const advise = ({ port, project }: Conflict): string => {
   return `publish another port; ${project ? adviseOfRenaming(project) : `or ${freeing}`}`
 }
 
-const toError = ({ source }: LoadedProject, conflict: Conflict): CommandError => {
+const toError = ({ source }: LoadedProject, conflict: PortConflict): CommandError => {
   const { port, takenBy, host } = conflict
   const finding = {
     path: [

@@ -1,8 +1,10 @@
 // Reads the routes of a Compose file with their secrets, before anything is started or built.
+
 import { CommandError } from '../../../lib/command-error.ts'
 import type { KeyPath } from '../../../spec/compose/compose-value.ts'
 import { type LoadedProject, variablesFor } from '../../../spec/compose/load/open-project.ts'
 import { isListNode } from '../../../spec/compose/load/source-node.ts'
+import type { Finding } from '../../../spec/compose/parse/context.ts'
 import type { ComposeRoute } from '../../../spec/compose/policy-model.ts'
 import { createRouteCheck, type RouteDraft } from '../../../spec/ingress/check-routes.ts'
 import type { RouteProblem } from '../../../spec/ingress/ingress-request.ts'
@@ -48,7 +50,7 @@ export const readDeclaredRoutes = async (
       routes.push(route)
     }
   }
-  throwRouteProblems(project, problems)
+  throwIfAny(project, locateRouteProblems(project, problems))
   return declared
 }
 
@@ -79,14 +81,11 @@ const createSecretReader = <Parsed extends object>(
   }
 }
 
-export const throwRouteProblems = (
+export const locateRouteProblems = (
   project: LoadedProject,
   problems: readonly RouteProblem[],
-): void =>
-  throwIfAny(
-    project,
-    problems.map(({ message, ...place }) => ({ path: toKeyPath(project, place), message })),
-  )
+): Finding[] =>
+  problems.map(({ message, ...place }) => ({ path: toKeyPath(project, place), message }))
 
 /** The short forms have no index, or no key. */
 const toKeyPath = ({ source }: LoadedProject, { service, index, key }: RoutePlace): KeyPath => {

@@ -1,6 +1,7 @@
 // Gives each route its port, and asks the node whether the routes fit with the rest of the cluster.
-import { CommandError } from '../../../lib/command-error.ts'
+import type { HostClient } from '../../../connect/api/host-client.ts'
 import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
+import type { Finding } from '../../../spec/compose/parse/context.ts'
 import { listPortCandidates } from '../../../spec/compose/route-ports.ts'
 import {
   describeIngressPort,
@@ -11,91 +12,64 @@ import type { IngressRequest, RouteProblem } from '../../../spec/ingress/ingress
 import { planRoutes } from '../../../spec/ingress/plan-routes.ts'
 import { parseIngressSettings } from '../../../spec/ingress/settings.ts'
 import { INGRESS_PROJECT } from '../../../spec/ingress/system-project.ts'
-import { INGRESS_CAPABILITY, RESOLVERS_CAPABILITY } from '../../../spec/service/capabilities.ts'
 import { PENDING_PORT } from '../../../views/route-settings.ts'
-import { checkProjectSupport, findHostsWithout } from '../../hosts/check-capabilities.ts'
-import { describeUpdates } from '../../hosts/refuse-older-hosts.ts'
-import type { ClusterConnection } from '../../images/cluster-images.ts'
 import type { Specs } from '../adjust-specs.ts'
-import { throwIfAny } from '../checks.ts'
 import { PENDING_IMAGE_ID } from '../observe/image-recorder.ts'
-import type { UpOptions } from '../options.ts'
-import { findOrphans } from '../orphans.ts'
+import { readPreview } from '../observe/read-preview.ts'
+import type { ClusterRequest, UpRequest } from '../observe/request.ts'
+import { refuseFindings, type Verdict } from '../plan/verdict.ts'
 import type { WantedPort } from '../ports/port-owners.ts'
-import { withVariableNames } from '../variables/missing-variables.ts'
-import { findDnsSources } from '../variables/variable-sources.ts'
 import { findBrokenRoutes } from './check-listening.ts'
-import { type DeclaredRoutes, throwRouteProblems } from './read-routes.ts'
+import { locateRouteProblems } from './read-routes.ts'
 
-type ResolvedIngress = {
-  /** Absent for an older node, which refuses even an empty one. */
-  ingress?: IngressRequest
-  /** Those that the proxies are going to take, unless they run already. */
-  ports: WantedPort[]
-  warnings: string[]
+export type RouteFacts = {
+  /** In the order in which they are reported. Only the first list that is not empty is. */
+  findings: readonly (readonly Finding[])[]
+  /** The ports that the proxies are going to take, unless they run already. */
+  newPorts: readonly WantedPort[]
 }
 
-/** Throws ConfigError, or CommandError `conflict` if this host's node is too old. */
-export const resolveIngress = async (
-  project: LoadedProject,
-  { declared, specs }: { declared: DeclaredRoutes; specs: Specs },
-  connection: ClusterConnection,
-  options: Pick<UpOptions, 'removeOrphans'>,
-): Promise<ResolvedIngress> => {
-  const { cluster } = connection
-  const service = Object.keys(specs).find((name) => declared.get(name)?.length)
-  const outdated = findHostsWithout(INGRESS_CAPABILITY, cluster, project.name)
-  const own = outdated.find(({ id }) => id === cluster.self)
-  if (own) {
-    if (!service && !project['x-serfnode']?.acme_dns) return { ports: [], warnings: [] }
-    const message = `${project.name} uses x-serfnode.${service ? 'ingress' : 'acme_dns'}, but the Serfnode on ${own.name} is too old for that`
-    throw new CommandError('conflict', message, { hint: describeUpdates([own]) })
-  }
-  const ingress = { routes: withPorts(project, declared, specs), ...readDns(project) }
-  const isUsed = Boolean(ingress.acme_dns?.resolvers?.length)
-  checkProjectSupport({ capability: RESOLVERS_CAPABILITY, isUsed }, cluster, project.name)
-  const warnings = Object.entries(ingress.acme_dns?.environment ?? {}).flatMap(([name, value]) =>
-    value ? [] : `x-serfnode.acme_dns.environment.${name} is empty; is its variable set?`,
-  )
-  if (!service) return { ingress, ports: [], warnings }
+type RoutingUp = Pick<ClusterRequest, 'project' | 'cluster'> & {
+  specs: Specs
+  settings: { ingress?: IngressRequest }
+  removed: readonly string[]
+}
 
-  const {
-    ports,
-    problems,
-    changedUrls = [],
-  } = await checkInCluster(project, ingress, connection, options)
-  throwRouteProblems(project, problems)
-  assertUnpublished(project, specs, ports)
-  throwRouteProblems(
-    project,
-    await findBrokenRoutes({ ...connection, project, specs }, ingress, changedUrls),
-  )
-  if (outdated.length > 0) {
-    const names = outdated.map(({ name }) => name).join(', ')
-    warnings.push(
-      `the Serfnode on ${names} is too old to run the proxy of ingress; ${describeUpdates(outdated)}`,
-    )
-  }
-  const added = cluster.replicas.some((replica) => replica.project === INGRESS_PROJECT) ? [] : ports
+export const refuseBrokenRoutes = (up: {
+  project: LoadedProject
+  routing: RouteFacts
+}): Verdict[] => up.routing.findings.flatMap((findings) => refuseFindings(up.project, findings))
+
+/** `ownProblems` are those of `toIngressRequest`. */
+export const observeRoutes = async (
+  up: RoutingUp,
+  ownProblems: readonly RouteProblem[],
+  client: HostClient,
+): Promise<RouteFacts> => {
+  const { project, cluster, specs, settings } = up
+  const { ingress } = settings
+  const [service] = Object.entries(ingress?.routes ?? {}).find(([, { length }]) => length > 0) ?? []
+  if (!ingress || service === undefined || ownProblems.length > 0)
+    return { findings: [locateRouteProblems(project, ownProblems)], newPorts: [] }
+  const { ports, problems, changedUrls = [] } = await checkInCluster(up, ingress, client)
+  const broken = await findBrokenRoutes({ ...up, host: client }, ingress, changedUrls)
+  const hasProxies = cluster.replicas.some((replica) => replica.project === INGRESS_PROJECT)
   return {
-    ingress,
-    warnings,
-    ports: added.map((port) => ({ port, protocol: 'tcp', service, isForIngress: true })),
+    findings: [
+      locateRouteProblems(project, problems),
+      findPublishedPorts(specs, ports),
+      locateRouteProblems(project, broken),
+    ],
+    newPorts: hasProxies
+      ? []
+      : ports.map((port) => ({ port, protocol: 'tcp', service, isForIngress: true })),
   }
 }
 
-const readDns = (project: LoadedProject): Pick<IngressRequest, 'acme_dns'> => {
-  const written = project['x-serfnode']?.acme_dns
-  if (!written) return {}
-  const dns: IngressRequest['acme_dns'] = { environment: {}, ...written }
-  return { acme_dns: withVariableNames(dns, findDnsSources(project)) }
-}
-
-const withPorts = (
-  project: LoadedProject,
-  declared: DeclaredRoutes,
+export const toIngressRequest = (
+  { settings, routes: declared }: UpRequest,
   specs: Specs,
-): IngressRequest['routes'] => {
+): { ingress: IngressRequest; problems: RouteProblem[] } => {
   const problems: RouteProblem[] = []
   const entries = Object.entries(specs).map(([service, spec]) => {
     const drafts = declared.get(service) ?? []
@@ -112,8 +86,7 @@ const withPorts = (
       drafts.map((draft) => ({ port: candidates[0] ?? PENDING_PORT, ...draft })),
     ] as const
   })
-  throwRouteProblems(project, problems)
-  return Object.fromEntries(entries)
+  return { ingress: { ...settings.ingress, routes: Object.fromEntries(entries) }, problems }
 }
 
 const askForPort = (service: string, candidates: readonly number[]): string => {
@@ -125,39 +98,31 @@ const askForPort = (service: string, candidates: readonly number[]): string => {
 }
 
 const checkInCluster = async (
-  project: LoadedProject,
+  { project, cluster, removed }: RoutingUp,
   ingress: IngressRequest,
-  { host, cluster }: ClusterConnection,
-  { removeOrphans }: Pick<UpOptions, 'removeOrphans'>,
+  client: HostClient,
 ): Promise<{
   ports: readonly number[]
   problems: readonly RouteProblem[]
   changedUrls?: string[]
 }> => {
-  if (cluster.hosts.length > 0) {
-    const without = removeOrphans ? findOrphans(project, await host.services()) : []
-    const preview = await host.post(`/v1/projects/${project.name}/preview`, {
-      services: {},
-      ingress,
-      without,
-    })
-    const before = new Map(preview.deployed?.settings.map(({ name, value }) => [name, value]))
-    const changedUrls = (preview.settings ?? []).flatMap(({ kind, name, value }) =>
-      kind === 'route' && (before.get(name) ?? value) !== value ? name : [],
-    )
-    if (preview.ingress) return { ...preview.ingress, changedUrls }
+  const request = { services: {}, ingress, without: removed }
+  const preview = await readPreview({ host: client, cluster }, project.name, request)
+  if (!preview?.ingress) {
+    // A dry run on a host without a node.
+    const settings = parseIngressSettings({})
+    const empty = { stored: [], services: new Map(), settings, nowMs: 0 }
+    return { ...planRoutes(empty, project.name, ingress), ports: Object.values(settings.ports) }
   }
-  // A dry run on a host without a node.
-  const settings = parseIngressSettings({})
-  const empty = { stored: [], services: new Map(), settings, nowMs: 0 }
-  return { ...planRoutes(empty, project.name, ingress), ports: Object.values(settings.ports) }
+  const before = new Map(preview.deployed?.settings.map(({ name, value }) => [name, value]))
+  const changedUrls = (preview.settings ?? []).flatMap(({ kind, name, value }) =>
+    kind === 'route' && (before.get(name) ?? value) !== value ? name : [],
+  )
+  return { ...preview.ingress, changedUrls }
 }
 
-const assertUnpublished = (project: LoadedProject, specs: Specs, ports: readonly number[]): void =>
-  throwIfAny(
-    project,
-    Object.entries(specs).flatMap(([name, spec]) => {
-      const port = findPublishedPort(spec, ports)
-      return port ? { path: ['services', name, 'ports'], message: describeIngressPort(port) } : []
-    }),
-  )
+const findPublishedPorts = (specs: Specs, ports: readonly number[]): Finding[] =>
+  Object.entries(specs).flatMap(([name, spec]) => {
+    const port = findPublishedPort(spec, ports)
+    return port ? { path: ['services', name, 'ports'], message: describeIngressPort(port) } : []
+  })

@@ -168,3 +168,11 @@ const listPassedThrough = (
       state: toVariableState(lookUpIn(variables)(name)),
       at: keyAt ?? at,
     }))
+
+export const withVariableNames = <Stored extends { variables?: VariableNames | undefined }>(
+  stored: Stored,
+  sources: VariableSources,
+): Stored => {
+  const variables = toVariableNames(sources)
+  return variables.length > 0 ? { ...stored, variables } : stored
+}

@@ -65,6 +65,7 @@ export const openRoutedHost = async (t: TestContext, hosts = 1) => {
   await host.startNode()
   host.placement['hosts'] = [hostView('h1', { capabilities: CAPABILITIES })]
   host.answers['/v1/images/resolve'] = { images: [], architectures: ['amd64'] }
+  host.answers['/v1/settings'] = { settings: {} }
   const answer = async ({ pathname, searchParams }: URL, body: string): Promise<object> => {
     const [, , , project = '', action] = pathname.split('/')
     if (pathname === '/v1/projects') return { services: actions.serviceViews() }

@@ -1,11 +1,16 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { requireProject } from '../../../src/operations/project/find-project.ts'
-import { decideTakeOver } from '../../../src/operations/take-over/check-take-over.ts'
+import {
+  checkTakeOver,
+  listTakenOver,
+  observeCompose,
+} from '../../../src/operations/take-over/check-take-over.ts'
 import type { UpOptions } from '../../../src/operations/up/options.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
 import { createStockedHost, serviceView } from '../../cli/stocked-host.ts'
 import { PROJECT_LABEL } from '../../runtime/stocked-engine.ts'
+import { confirmIn } from '../up/verdicts.ts'
 import { composeLabels } from './compose-labels.ts'
 
 const FILE = JSON.stringify({
@@ -30,8 +35,11 @@ const withCompose = async (t: TestContext, running: string[], stopped: string[] 
   const decide = async (options: Partial<UpOptions>, typed?: string) => {
     const all = await host.docker.listContainers({ all: true })
     const flags = { services: [], ...options } as UpOptions
-    const replaced = await decideTakeOver(project, ['db', 'web'], all, flags, host.context(typed))
-    return replaced?.map(({ Names }) => Names[0]!.slice(1))
+    const context = host.context(typed)
+    const compose = await observeCompose(project, all, context)
+    const up = { project, selected: ['db', 'web'], options: flags, containers: all, compose }
+    await confirmIn(context, checkTakeOver(up))
+    return compose && listTakenOver(up).map(({ Names }) => Names[0]!.slice(1))
   }
   return { ...host, decide }
 }

@@ -13,6 +13,15 @@ describe('the plan of up', () => {
     assert.match(await up('user: ann', '', 'up --yes'), /^will remove api$/m)
   })
 
+  test('is the same in a dry run as in the up that follows it', async (t) => {
+    const { up } = await openShop(t)
+    await up('', OTHER)
+    const change = (line: string) => up('user: ann', alerts(hook(1)), line)
+    const promised = (await change('up --yes --dry-run')).match(/(?<=^would ).*/gm)
+    assert.equal(promised?.length, 3)
+    assert.deepEqual((await change('up --yes')).match(/(?<=^will ).*/gm), promised)
+  })
+
   test('says that an image is not built again, unless that was asked for', async (t) => {
     const { up, write } = await openShop(t)
     write('Dockerfile', 'FROM app')

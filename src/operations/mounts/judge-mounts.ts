@@ -1,0 +1,82 @@
+// The rules of `up` for bind mounts. docs/reference/mounts-and-secrets.md has them in words.
+import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
+import { locateMount } from '../../spec/compose/project-paths.ts'
+import { VERSIONED_KEYS } from '../../spec/versions/versioned-keys.ts'
+import { type ConfigProblem, formatProblem } from '../../spec/yaml/config-error.ts'
+import type { PlacementView } from '../../views/placement-view.ts'
+import { refuseUses } from '../up/guards/newer-keys.ts'
+import { refuseProblems, type Verdict, warning } from '../up/plan/verdict.ts'
+import type { MountChange } from './compare-mounts.ts'
+import { describeChange, describeRefusal } from './describe-changes.ts'
+import { type MountPlan, type PathFacts, unique } from './path-facts.ts'
+import type { FolderStep } from './plan-data-folder.ts'
+
+export type ObservedMounts = {
+  /** What each replica is to mount. */
+  plans: readonly MountPlan[]
+  /** The data folders to set up. */
+  steps: readonly FolderStep[]
+  /** Absent if no path had to be looked at. */
+  facts?: PathFacts
+  /** The containers that would get other data than they have. */
+  changes: readonly MountChange[]
+  /** The changes that would swap a service's data for a new folder, unless the user allows that. */
+  swaps: readonly MountChange[]
+  /** Each names a path to send that a symbolic link leads out of the project. */
+  linkWarnings: readonly string[]
+}
+
+type MountedUp = { project: LoadedProject; cluster: PlacementView; mounts: ObservedMounts }
+
+export const judgeMounts = (up: MountedUp): Verdict[] => [
+  ...refuseUnusablePaths(up),
+  ...refuseCopiesBesideOldHosts(up),
+  ...refuseSwappedFolders(up),
+  ...describeMountChanges(up).map(warning),
+  ...up.mounts.linkWarnings.map(warning),
+  ...describePathWarnings(up.project, up.mounts.plans).map(warning),
+]
+
+const refuseUnusablePaths = ({ project, mounts }: MountedUp): Verdict[] =>
+  refuseProblems(locateMessages(project, mounts.plans, 'problem'))
+
+const refuseCopiesBesideOldHosts = ({ project, cluster, mounts }: MountedUp): Verdict[] =>
+  mounts.plans.some(({ result }) => result.copy)
+    ? refuseUses([{ ...VERSIONED_KEYS['project-files'], project: project.name }], cluster)
+    : []
+
+const refuseSwappedFolders = ({ project, mounts }: MountedUp): Verdict[] =>
+  refuseProblems(locateChanges(project, mounts.swaps, describeRefusal))
+
+export const describeMountChanges = ({ project, mounts }: Omit<MountedUp, 'cluster'>): string[] =>
+  locateChanges(project, mounts.changes, describeChange).map(formatProblem)
+
+export const describePathWarnings = (project: LoadedProject, plans: readonly MountPlan[]) =>
+  locateMessages(project, plans, 'warning').map(formatProblem)
+
+/** The services with a container that holds a path which has been replaced. */
+export const listOutdatedServices = ({ changes }: ObservedMounts): string[] =>
+  changes.flatMap(({ service, held }) => (held ? service : []))
+
+/** Each message once, at the first mount that it is about. */
+const locateMessages = (
+  project: LoadedProject,
+  plans: readonly MountPlan[],
+  kind: 'problem' | 'warning',
+): ConfigProblem[] =>
+  plans.flatMap(({ mount, [kind]: message }, index) =>
+    message && plans.findIndex((other) => other[kind] === message) === index
+      ? { ...locateMount(project, mount), message }
+      : [],
+  )
+
+/** The replicas of a service have the same changes, of which one is kept. */
+const locateChanges = (
+  project: LoadedProject,
+  changes: readonly MountChange[],
+  describe: (change: MountChange) => string,
+): ConfigProblem[] =>
+  unique(changes.map(describe)).map((message) => ({
+    ...locateMount(project, changes.find((change) => describe(change) === message)!),
+    message,
+  }))

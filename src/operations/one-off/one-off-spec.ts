@@ -1,0 +1,38 @@
+import { toHostEngines } from '../../connect/engine/cluster-engines.ts'
+import { createProgress } from '../../lib/terminal/progress.ts'
+import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
+import type { ServiceSpec } from '../../spec/service/service-spec.ts'
+import type { OperationContext } from '../context.ts'
+import { judgeMounts } from '../mounts/judge-mounts.ts'
+import { confirmVerdicts } from '../up/confirm-verdicts.ts'
+import type { PreparedUp } from '../up/execute/prepare-hosts.ts'
+import { applyMountPlans, observeServices, sendMounts } from '../up/service-specs.ts'
+
+/**
+ * Gets the image of the service of `run`, and sends what it mounts. It comes after the preparation
+ * of the dependencies, because it may share a data folder that they have just set up.
+ */
+export const prepareOneOffSpec = async (
+  overridden: LoadedProject,
+  service: string,
+  up: PreparedUp,
+  context: OperationContext,
+): Promise<ServiceSpec> => {
+  const { project, options, host, cluster } = up
+  const progress = createProgress(context.err)
+  const deps = { docker: host.docker, progress, context, connection: up, node: up }
+  const { drafts, mounts } = await observeServices(
+    overridden,
+    [service],
+    options,
+    up.specSources.drafts.convert,
+    { ...deps, asWritten: project },
+  )
+  await confirmVerdicts(judgeMounts({ project, cluster, mounts }), deps)
+  const plans = await sendMounts(project, mounts, {
+    ...deps,
+    engines: toHostEngines(host, cluster),
+  })
+  progress.done()
+  return applyMountPlans(drafts, plans)[service]!
+}

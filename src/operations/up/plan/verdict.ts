@@ -1,0 +1,33 @@
+// What a rule of `up` finds. Rules only return verdicts; `confirm-verdicts.ts` prints, asks and throws them.
+import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
+import { type Finding, locateFinding } from '../../../spec/compose/parse/context.ts'
+import { ConfigError, type ConfigProblem } from '../../../spec/yaml/config-error.ts'
+
+export type Question = {
+  type: 'question'
+  text: string
+  /** The refusal if the user says no, and that if there is no terminal. Without one, `up` goes on. */
+  ifDeclined?: Error | undefined
+  ifUnasked?: Error | undefined
+  /** The services that a yes removes. */
+  removes?: readonly string[]
+}
+
+export type Verdict =
+  | { type: 'warning'; text: string }
+  | { type: 'refusal'; error: Error }
+  | Question
+
+export const warning = (text: string): Verdict => ({ type: 'warning', text })
+
+export const refusal = (error: Error): Verdict => ({ type: 'refusal', error })
+
+/** One refusal for all these problems, or none. */
+export const refuseProblems = (problems: readonly ConfigProblem[]): Verdict[] =>
+  problems.length > 0 ? [refusal(new ConfigError(problems))] : []
+
+/** Like `refuseProblems`, for keys of the Compose file. */
+export const refuseFindings = (
+  { source }: Pick<LoadedProject, 'source'>,
+  findings: readonly Finding[],
+): Verdict[] => refuseProblems(findings.map((finding) => locateFinding(finding, source.locate)))

@@ -1,0 +1,17 @@
+import { createProgress } from '../../../src/lib/terminal/progress.ts'
+import { type ConfirmDeps, confirmVerdicts } from '../../../src/operations/up/confirm-verdicts.ts'
+import type { Verdict } from '../../../src/operations/up/plan/verdict.ts'
+
+/** Prints, asks and throws as `up` does. */
+export const confirmIn = (context: ConfirmDeps['context'], verdicts: readonly Verdict[]) =>
+  confirmVerdicts(verdicts, { context, progress: createProgress(context.err) })
+
+/** The message of the first refusal, with its hint. Empty if there is none. */
+export const firstRefusal = (verdicts: readonly Verdict[]): string => {
+  const [error] = verdicts.flatMap((verdict) => (verdict.type === 'refusal' ? verdict.error : []))
+  const { facts } = (error ?? {}) as { facts?: { hint?: string } }
+  return [error?.message, facts?.hint].filter(Boolean).join('\n')
+}
+
+export const listWarnings = (verdicts: readonly Verdict[]): string[] =>
+  verdicts.flatMap((verdict) => (verdict.type === 'warning' ? verdict.text : []))
