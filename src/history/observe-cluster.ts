@@ -1,4 +1,4 @@
-// Describes the hosts, services and replicas of a cluster as observations for the timeline.
+// Describes the hosts, services, replicas and volumes of a cluster as observations for the timeline.
 
 import { UNREACHABLE } from '../cluster/catalog/display-state.ts'
 import { hasAnnouncedLeave } from '../scheduler/departed-hosts.ts'
@@ -11,6 +11,7 @@ import type { ClusterView } from '../scheduler/view.ts'
 import { referToRelease } from '../views/release-reference.ts'
 import { deriveReplicaState } from '../views/replica-state.ts'
 import { formatRelease } from '../views/text/release-id.ts'
+import { listTransferEvents } from '../views/transfer-events.ts'
 import type { Observation, Observations, StatusLevel } from './timeline.ts'
 
 /** `text` follows the subject's name. Undefined for a transient state. */
@@ -44,6 +45,13 @@ export const observeCluster = (view: ClusterView): Observations => {
       add(replica, 'placement', describePlacement(slot, view))
       add(replica, 'state', describeReplica(slot, view))
     }
+  }
+  for (const [changeKey, { level, text, transfer }] of listTransferEvents(view)) {
+    const { id, from, to, volumes } = transfer
+    const services = volumes.flatMap(({ service }) => (service ? `service/${service}` : []))
+    // The dashboard would take the level for the state of a service or host that came first.
+    const about = [...new Set([`transfer/${id}`, ...services, `host/${to}`, `host/${from}`])]
+    observations.set(changeKey, { level, text, about, changeKey, isEvent: true })
   }
   return observations
 }

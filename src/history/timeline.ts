@@ -15,7 +15,11 @@ export type TimelineEntry = {
 }
 
 /** Counts as changed when its `changeKey` does, or without one, when its text does. */
-export type Observation = Omit<TimelineEntry, 'time'> & { changeKey?: string | undefined }
+export type Observation = Omit<TimelineEntry, 'time'> & {
+  changeKey?: string | undefined
+  /** It tells of one moment and not of a state, so it is old news in the first observation. */
+  isEvent?: boolean
+}
 
 /** By topic. Undefined marks a transient state, during which the last observation still counts. */
 export type Observations = ReadonlyMap<string, Observation | undefined>
@@ -37,7 +41,9 @@ export const createTimeline = () => {
       for (const [topic, observation] of observations) {
         keys.set(topic, observation?.changeKey ?? observation?.text ?? lastKeys?.get(topic))
         if (!observation) continue
-        const isChange = lastKeys ? lastKeys.get(topic) !== keys.get(topic) : isProblem(observation)
+        const isChange = lastKeys
+          ? lastKeys.get(topic) !== keys.get(topic)
+          : isProblem(observation) && !observation.isEvent
         if (!isChange) continue
         const { level, text, about } = observation
         const time = new Date(clock).toISOString()

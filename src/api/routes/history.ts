@@ -32,7 +32,7 @@ export const historyRoutes: readonly ApiRoute[] = [
     path: '/v1/moments',
     right: 'read',
     summary:
-      'The timeline of recent changes to hosts, services and replicas, as this host observed them.',
+      'The timeline of recent changes to hosts, services, replicas and volumes, as this host observed them.',
     query: WATCH_PARAMS,
     produces: { [JSON_TYPE]: 'Moments' },
     statuses: { 404: 'This node runs no services.' },

@@ -69,7 +69,7 @@ export const createHostCustody = (context: PolicyContext): Custodian => {
   removeUnstartedHelpers(docker, table.now()).catch((error: unknown) =>
     log.warn({ error: describeError(error) }, 'could not remove the helpers of an earlier copy'),
   )
-  return createCustodian({ self, table, driver, local: () => state.local, now, wake, signal })
+  return createCustodian({ self, table, driver, local: () => state.local, now, wake, log, signal })
 }
 
 const findNodeImage = async (docker: Docker): Promise<string | undefined> =>

@@ -1,4 +1,5 @@
 // Whether a move may begin, and whether it may go on.
+
 import { listLinkedServices, listUsers, listVolumesOn } from '../../scheduler/custody/data-unit.ts'
 import { currentGeneration } from '../../scheduler/custody/handovers.ts'
 import { hasHeardFrom } from '../../scheduler/custody/holds.ts'
@@ -12,6 +13,7 @@ import { listVolumes } from '../../views/diagnosis/custody-notes.ts'
 import { checkMovable, checkTarget, chooseTarget } from './check-target.ts'
 import type { CustodyContext } from './custody-context.ts'
 import { chooseUnusedTarget, listOwnVolumes, planUnusedMove } from './plan-unused-move.ts'
+import { refusal } from './refusals.ts'
 
 const MAX_FINISHED_MOVES = 10
 
@@ -27,17 +29,15 @@ export const beginMove = (
 ): DataMove => {
   const { state } = view
   const { subject, services, volumes, obstacle } = findMoveSubject(view, serviceKey)
-  const refuse = (reason: string) =>
-    new SchedulerError('conflict', `cannot move ${subject}: ${reason}`)
   const reason =
     checkMovable(state, services) ?? obstacle ?? checkSource(view, volumeNames(volumes))
-  if (reason) throw refuse(reason)
+  if (reason) throw refusal(`move ${subject}`, reason)
   const candidates = host === undefined ? [...state.hosts.keys()] : [resolveHostId(view, host)]
   const { to, error } =
     services.length > 0
       ? chooseTarget(view, services, candidates)
       : chooseUnusedTarget(view, serviceKey, candidates)
-  if (to === undefined) throw refuse(error)
+  if (to === undefined) throw refusal(`move ${subject}`, error)
   const generation = currentGeneration(state, volumes) + 1
   const move: DataMove = {
     id: context.newId(),

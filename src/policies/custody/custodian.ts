@@ -28,6 +28,7 @@ import { type Absence, findFailoverTime, trackAbsences } from './plan-failover.t
 import { planSeries } from './plan-standby.ts'
 import { commitPromotion, promote } from './promotion.ts'
 import { offerCopy } from './standby.ts'
+import { createTransferLog } from './transfer-log.ts'
 import { createVolumeTasks } from './volume-tasks.ts'
 
 const NEVER = Number.POSITIVE_INFINITY
@@ -40,6 +41,7 @@ export const createCustodian = (options: CustodyOptions) => {
   const tasks = createVolumeTasks(options)
   const { isAbandoned, ...archiveRequests } = createArchiveRequests(context, tasks)
   const { resumeConversions, ...conversionRequests } = createConversionRequests(context, tasks)
+  const logTransfers = createTransferLog(context)
   let absences: ReadonlyMap<string, Absence> = new Map()
 
   const noteError = (id: string) => (reason: string) =>
@@ -91,7 +93,8 @@ export const createCustodian = (options: CustodyOptions) => {
       const at = findFailoverTime(view, series, absences.get(series.from)) ?? NEVER
       if (at > now()) return at
       if (context.own().obstacles?.[series.id]) return NEVER
-      const run = (signal: AbortSignal) => promote(context, view, series, signal)
+      const run = (signal: AbortSignal) =>
+        promote(context, view, { id: series.id, isFailover: true }, signal)
       return tasks.offer(
         { key: `promote ${series.id}`, volumes: volumeNames(series.volumes), run },
         noteError(series.id),
@@ -137,6 +140,7 @@ export const createCustodian = (options: CustodyOptions) => {
   return {
     /** Returns after how many milliseconds to call it again, at the latest. */
     update: (view: ClusterView): number => {
+      logTransfers(view)
       absences = trackAbsences(absences, view, { now: now(), clock: table.now() })
       updateOwnRecord(view)
       for (const name of listObsoleteProtections(view))

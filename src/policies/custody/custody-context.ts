@@ -1,6 +1,8 @@
 // What the steps of moves, copies and handovers share on one host.
+
 import type { Table } from '../../cluster/store/table.ts'
 import { stableHash } from '../../lib/hash.ts'
+import type { Logger } from '../../lib/log.ts'
 import type { LocalReplicas } from '../../scheduler/claims.ts'
 import { usesVolume } from '../../scheduler/custody/handovers.ts'
 import {
@@ -25,6 +27,7 @@ export type CustodyOptions = {
   now(): number
   /** Requests a pass of the scheduler. */
   wake(): void
+  log: Logger
   signal: AbortSignal
 }
 

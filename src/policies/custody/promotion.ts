@@ -18,6 +18,7 @@ import { copyName } from '../../spec/service/volume-copies.ts'
 import { describeMissingImage, findTakeoverObstacle } from './check-takeover.ts'
 import type { CustodyContext } from './custody-context.ts'
 import { overlap } from './plan-standby.ts'
+import { refusal } from './refusals.ts'
 
 export type PromotionRequest = {
   /** That of a `StoredCopy`. */
@@ -26,12 +27,11 @@ export type PromotionRequest = {
   volume?: string | undefined
   /** Also if the current data is not lost. */
   replace?: boolean | undefined
+  /** No user has asked for it. */
+  isFailover?: boolean
 }
 
-const refuse = (reason: string, code = 'other') =>
-  new SchedulerError('conflict', `cannot promote the copy: ${reason}`, {
-    facts: { reason_code: code },
-  })
+const refuse = (reason: string, code = 'other') => refusal('promote the copy', reason, code)
 
 /** The copy on this host, if it may take over. Throws SchedulerError. */
 export const requirePromotable = (
@@ -140,6 +140,7 @@ export const promote = async (
     to,
     at: table.now(),
     via: 'promotion',
+    isFailover: request.isFailover ?? false,
     copy,
   }
   context.edit(({ promotions = [] }) => ({ promotions: [...promotions, handover] }))

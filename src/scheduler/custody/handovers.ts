@@ -33,7 +33,7 @@ const listHandovers = ({ custody }: ClusterState, volume: string): Handover[] =>
   custody.handovers.filter(({ volumes }) => volumeNames(volumes).includes(volume))
 
 /** Its host was removed before it took over, so the old data, which is still in place, counts again. */
-const isVoid = (state: ClusterState, handover: Handover): boolean =>
+export const isVoid = (state: ClusterState, handover: Handover): boolean =>
   !state.hosts.has(handover.to) &&
   state.hostSpecs.get(handover.to)?.forgottenUntil !== undefined &&
   !isDoneOn(state, handover, handover.to)

@@ -49,6 +49,8 @@ export const HandoverSchema = v.object({
   ...transferEntries,
   from: v.string(),
   via: v.picklist(['move', 'promotion', 'import']),
+  /** For a promotion: whether the host has decided on it, and not a user. */
+  isFailover: v.optional(v.boolean()),
   /** For an import: the volumes that have arrived under another id. */
   earlier: v.optional(readonlyArray(WaitingImportSchema)),
   /** For a promotion: the copy that takes over. Otherwise the data is in the incoming volumes of `id`. */
@@ -179,6 +181,10 @@ export const HostCustodySchema = v.object({
   accepted: dictionary(SessionSchema),
   /** By the id of a handover or series: why this host has not done its part, or not failed over. */
   errors: dictionary(v.string()),
+  /** The latest requests that this host has refused. `request` follows "to". */
+  refusals: v.optional(
+    readonlyArray(v.object({ id: NameSchema, request: v.string(), reason: v.string() })),
+  ),
   /** By series: why its copy on this host would not take over from a lost host. */
   obstacles: v.optional(dictionary(v.string())),
   /** By series that has ended: when its copy on this host was taken, or 0 if it is incomplete. */

@@ -153,6 +153,31 @@ describe('two hosts with PostgreSQL under a writer', { skip: noLab() }, () => {
     await app.assertOpens(h2, await superseded(h2, 'shop_pg'), 'pg', diedAt)
   })
 
+  test('the log and the recent changes have each move, import, promotion and refusal once', async () => {
+    const log = await h1.exec(['sh', '-c', 'docker logs serfnode-host 2>&1'])
+    const changes = await h1.docker(
+      'exec',
+      'serfnode-host',
+      '/usr/lib/serfnode/call',
+      'GET',
+      '/v1/moments',
+    )
+    for (const line of [
+      'a user has begun the move of shop_pg from h1 to h2',
+      'the move of shop_pg from h1 to h2 is done',
+      "h1 has refused a user's request to move shop/folder: shop/folder writes to a mounted folder",
+      'the move of shop_memory from h1 to h2 is given up: ',
+      "h2 has refused a user's request to import shop_files: the command ended before",
+      'the import of shop_files on h2 is done',
+      "h1 has refused a user's request to promote its copy of shop_pg: h2 is not lost",
+      'a user has begun the promotion of shop_pg from h2 to h1',
+      'the promotion of shop_pg from h2 to h1 is done',
+      'h2 has set its data aside after the promotion of shop_pg from h2 to h1',
+    ])
+      for (const text of [log, changes])
+        assert.equal(text.split(line).length - 1, 1, `${line}\n${text}`)
+  })
+
   test('after a boot the database waits for the host of its copy, until a user agrees', async () => {
     await Promise.all([app.lab.kill('h1'), app.lab.kill('h2')])
     await app.lab.boot('h1')

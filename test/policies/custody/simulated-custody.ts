@@ -1,7 +1,9 @@
 // The real custodian on simulated hosts, whose tables lose in a crash what was not saved.
+
 import assert from 'node:assert/strict'
 import { setImmediate } from 'node:timers/promises'
 import type { TableEntry } from '../../../src/cluster/store/entry.ts'
+import { createLog } from '../../../src/lib/log.ts'
 import { memoizeByKey } from '../../../src/lib/memoize.ts'
 import { createCustodian } from '../../../src/policies/custody/custodian.ts'
 import { EMPTY_CUSTODY, isUnfinished } from '../../../src/scheduler/custody/records.ts'
@@ -44,6 +46,7 @@ export const withStandby = (
 
 const createAgents = (sim: Simulation, diskOf: (id: string) => SimulatedDisk) => {
   const saved = new Map<string, TableEntry[]>()
+  const logs = new Map(sim.hosts.map(({ id }) => [id, [] as string[]]))
   const timers = new Set<{ at: number; fire(): void }>()
   const agentOf = memoizeByKey((table: SimulatedHost['table'], host: SimulatedHost) => {
     const sleep = (ms: number) =>
@@ -67,6 +70,7 @@ const createAgents = (sim: Simulation, diskOf: (id: string) => SimulatedDisk) =>
       wake: () => {
         host.wakeAt = 0
       },
+      log: createLog('info', { readable: false, write: (line) => logs.get(host.id)?.push(line) }),
       signal: new AbortController().signal,
     })
   })
@@ -82,7 +86,7 @@ const createAgents = (sim: Simulation, diskOf: (id: string) => SimulatedDisk) =>
     for (const { id, isOn, table } of sim.hosts)
       if (isOn && !diskOf(id).isFull) saved.set(id, table.all())
   }
-  return { saved, custodianOf, tick }
+  return { saved, logs, custodianOf, tick }
 }
 
 export type CustodySimulation = Awaited<ReturnType<typeof simulateCustody>>
@@ -170,6 +174,7 @@ export const simulateCustody = async (
     ledger,
     record,
     having,
+    logOf: (id: string): string[] => agents.logs.get(id)!.map((line) => JSON.parse(line).msg),
     rows: (id: string, volume = 'data'): bigint => disk(id).get(volume).rows,
     lastMove: (id = 'h1') => record(id).moves.at(-1),
     servesOn: (id: string, ms?: number) => until(() => `${sim.where('db')}` === id, ms),

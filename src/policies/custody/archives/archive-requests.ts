@@ -8,8 +8,10 @@ import { handoverCodec } from '../../../scheduler/records/kinds.ts'
 import type { ClusterState } from '../../../scheduler/state.ts'
 import type { ClusterView } from '../../../scheduler/view.ts'
 import { copyName, parseCopyName } from '../../../spec/service/volume-copies.ts'
+import { listVolumes } from '../../../views/diagnosis/custody-notes.ts'
 import type { CustodyContext } from '../custody-context.ts'
 import { commitPromotion } from '../promotion.ts'
+import { recordRefusal, withRefusal } from '../refusals.ts'
 import type { createVolumeTasks } from '../volume-tasks.ts'
 import { type ImportPlan, listWaitingImports, planImport, type SetImport } from './plan-import.ts'
 import { findSnapshotObstacle, type SetSnapshot, snapshotSet } from './snapshot-set.ts'
@@ -17,6 +19,10 @@ import { listVolumeSets } from './volume-sets.ts'
 
 const OBSERVE_TIMEOUT_MS = 90_000
 const MAX_ENDED_LEASES = 1_000
+const MAX_ANNOUNCED = 100
+
+const describeImport = ({ volumes }: SetImport): string =>
+  `import ${listVolumes({ volumes: volumes.map(({ name }) => name) })}`
 
 export const createArchiveRequests = (
   context: CustodyContext,
@@ -25,6 +31,8 @@ export const createArchiveRequests = (
   const { self, table } = context
   /** The ids whose commands have gone. */
   let endedLeases: readonly string[] = []
+  /** The imports that have passed their dry run, and whose command has yet to submit them. */
+  let announced: readonly SetImport[] = []
   const setSnapshots = new Set<SetSnapshot>()
 
   const isAccepted = (id: string): boolean =>
@@ -99,21 +107,31 @@ export const createArchiveRequests = (
         () => setSnapshots.delete(request),
       )
     },
-    importSet: async (view: ClusterView, request: SetImport, isDryRun = false) => {
-      const plan = planImport(view, request, table.now())
-      const { missing, earlier } =
-        isDryRun || isAccepted(request.id)
-          ? plan
-          : await tasks.enqueue({
-              key: request.id,
-              volumes: volumeNames(plan.handover.volumes),
-              run: (signal) => commitImport(request, signal),
-            })
-      return { missing, earlier: earlier.map(({ name, id }) => copyName(name, 'incoming', id)) }
-    },
+    importSet: (view: ClusterView, request: SetImport, isDryRun = false) =>
+      withRefusal(context, describeImport(request), async () => {
+        announced = announced.filter(({ id }) => id !== request.id)
+        const plan = planImport(view, request, table.now())
+        if (isDryRun) announced = [...announced, request].slice(-MAX_ANNOUNCED)
+        const { missing, earlier } =
+          isDryRun || isAccepted(request.id)
+            ? plan
+            : await tasks.enqueue({
+                key: request.id,
+                volumes: volumeNames(plan.handover.volumes),
+                run: (signal) => commitImport(request, signal),
+              })
+        return { missing, earlier: earlier.map(({ name, id }) => copyName(name, 'incoming', id)) }
+      }),
     /** A command cannot clean up when it is killed or cut off, so it holds this open. */
     lease: async (id: string, closed: AbortSignal): Promise<undefined> => {
       await untilAborted(closed)
+      const abandoned = announced.find((each) => each.id === id)
+      if (abandoned)
+        recordRefusal(
+          context,
+          describeImport(abandoned),
+          'the command ended before the archive was complete',
+        )
       endedLeases = [...endedLeases, id].slice(-MAX_ENDED_LEASES)
       context.wake()
     },

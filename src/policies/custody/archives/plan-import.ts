@@ -8,7 +8,6 @@ import {
   volumeNames,
   type WaitingImport,
 } from '../../../scheduler/custody/records.ts'
-import { SchedulerError } from '../../../scheduler/desired-state.ts'
 import { checkPlacementConstraints, isDrained } from '../../../scheduler/filters.ts'
 import { isRemovedHost, REMOVED_HOST_MESSAGE } from '../../../scheduler/host-removal.ts'
 import { isDown } from '../../../scheduler/liveness.ts'
@@ -21,6 +20,7 @@ import { listVolumes } from '../../../views/diagnosis/custody-notes.ts'
 import { checkMovable, checkTarget } from '../check-target.ts'
 import { overlap } from '../plan-standby.ts'
 import { chooseGeneration, findMove } from '../promotion.ts'
+import { refusal } from '../refusals.ts'
 import { findCurrentHost } from './volume-sets.ts'
 
 export type SetImport = {
@@ -58,11 +58,7 @@ export const planImport = (view: ClusterView, request: SetImport, clock: number)
     checkMove(view, from, [...given, ...others]) ??
     checkHost(view, services, holder, request) ??
     checkOthers(view, others, from, request)
-  if (obstacle)
-    throw new SchedulerError(
-      'conflict',
-      `cannot import ${listVolumes({ volumes: names })}: ${obstacle}`,
-    )
+  if (obstacle) throw refusal(`import ${listVolumes({ volumes: names })}`, obstacle)
 
   const earlier = listWaitingImports(view).filter(({ name }) => volumeNames(others).includes(name))
   const volumes = [...given, ...others]

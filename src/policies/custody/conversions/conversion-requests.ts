@@ -1,5 +1,6 @@
 // The host of a folder drives its conversion. Any failure before the phase `committing`, and the end of
 // the command, start the services on the folder again. From then on it can only be finished.
+
 import { describeError } from '../../../lib/errors.ts'
 import { projectOfKey, toServiceKey } from '../../../lib/replica-key.ts'
 import { listUsers } from '../../../scheduler/custody/data-unit.ts'
@@ -13,11 +14,13 @@ import type { ClusterView } from '../../../scheduler/view.ts'
 import {
   type ConversionRequest,
   type FolderConversion,
+  folderName,
   isConverting,
   listFolderMounts,
 } from '../../../spec/service/folder-conversion.ts'
 import { copyName } from '../../../spec/service/volume-copies.ts'
 import { type CustodyContext, untilNoneRuns } from '../custody-context.ts'
+import { withRefusal } from '../refusals.ts'
 import type { createVolumeTasks } from '../volume-tasks.ts'
 import { isVolumeKnown, planConversion } from './plan-conversion.ts'
 
@@ -26,46 +29,54 @@ export const createConversionRequests = (
   tasks: ReturnType<typeof createVolumeTasks>,
 ) => {
   const { self, table } = context
+  const prepare = (view: ClusterView, request: ConversionRequest): FolderConversion => {
+    const plan = planConversion(view, request)
+    if (request.dry_run) return plan
+    if (plan.host !== self)
+      throw new SchedulerError('conflict', `the folder is on ${hostName(view.state, plan.host)}`)
+    if (tasks.isBusy(plan.volume))
+      throw new SchedulerError('conflict', `${plan.volume} is busy; try again later`)
+    return plan
+  }
   return {
     /** Resolves when the copy is complete. Its handover follows. */
     convert: async (view: ClusterView, request: ConversionRequest, closed: AbortSignal) => {
-      const plan = planConversion(view, request)
+      const plan = withRefusal(context, `convert ${folderName(request)}`, () =>
+        prepare(view, request),
+      )
       if (request.dry_run) return plan
-      const { id, host, volume } = plan
-      if (host !== self)
-        throw new SchedulerError('conflict', `the folder is on ${hostName(view.state, host)}`)
-      if (tasks.isBusy(volume))
-        throw new SchedulerError('conflict', `${volume} is busy; try again later`)
+      const { id, volume } = plan
       updateRecord(table, conversionCodec, volume, plan)
       const run = (stop: AbortSignal) => copyFolder(context, plan, AbortSignal.any([stop, closed]))
       await tasks.enqueue({ key: id, volumes: [volume], run })
       return plan
     },
     /** The record stays for as long as there is a volume that `up` must refuse. */
-    cancelConversion: ({ state }: ClusterView, volume: string): undefined => {
-      const conversion = state.custody.conversions.get(volume)
-      if (!conversion) throw new SchedulerError('not-found', `${volume} was never a folder`)
-      if (isConverting(conversion) && state.hosts.has(conversion.host))
-        throw new SchedulerError('conflict', 'it is still under way; interrupt its command first')
-      const keys = listUsers(state, [{ name: volume }])
-      const users = keys.map((key) => key.split('/')[1])
-      if (users.length > 0)
-        throw new SchedulerError(
-          'conflict',
-          `${volume} is in use, and the folder lacks what was written since; to cancel all the same, first take its users offline: serfnode down ${users.join(' ')} -p ${projectOfKey(keys[0] ?? '')}`,
+    cancelConversion: ({ state }: ClusterView, volume: string): undefined =>
+      withRefusal(context, `cancel the conversion to ${volume}`, (): undefined => {
+        const conversion = state.custody.conversions.get(volume)
+        if (!conversion) throw new SchedulerError('not-found', `${volume} was never a folder`)
+        if (isConverting(conversion) && state.hosts.has(conversion.host))
+          throw new SchedulerError('conflict', 'it is still under way; interrupt its command first')
+        const keys = listUsers(state, [{ name: volume }])
+        const users = keys.map((key) => key.split('/')[1])
+        if (users.length > 0)
+          throw new SchedulerError(
+            'conflict',
+            `${volume} is in use, and the folder lacks what was written since; to cancel all the same, first take its users offline: serfnode down ${users.join(' ')} -p ${projectOfKey(keys[0] ?? '')}`,
+          )
+        const cancelled = {
+          ...conversion,
+          phase: 'failed',
+          error: 'a user has cancelled the conversion',
+        } as const
+        updateRecord(
+          table,
+          conversionCodec,
+          volume,
+          isVolumeKnown(state, volume) ? cancelled : undefined,
         )
-      const cancelled = {
-        ...conversion,
-        phase: 'failed',
-        error: 'a user has cancelled the conversion',
-      } as const
-      updateRecord(
-        table,
-        conversionCodec,
-        volume,
-        isVolumeKnown(state, volume) ? cancelled : undefined,
-      )
-    },
+      }),
     /** Commits complete copies, and gives up those that a restart has cut short. Returns when to call it again. */
     resumeConversions: (view: ClusterView): number[] =>
       [...view.state.custody.conversions.values()].flatMap((conversion) => {

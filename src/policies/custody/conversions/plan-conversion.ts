@@ -3,7 +3,6 @@
 import { projectOfKey, splitServiceKey, toReplicaKey } from '../../../lib/replica-key.ts'
 import { listUsers } from '../../../scheduler/custody/data-unit.ts'
 import { locateData } from '../../../scheduler/data-locality.ts'
-import { SchedulerError } from '../../../scheduler/desired-state.ts'
 import { checkConstraints } from '../../../scheduler/filters.ts'
 import { type ClusterState, hostName, volumeKey } from '../../../scheduler/state.ts'
 import type { ClusterView } from '../../../scheduler/view.ts'
@@ -23,6 +22,7 @@ import {
 } from '../../../spec/service/folder-conversion.ts'
 import { isOneOffSpec } from '../../../spec/service/service-spec.ts'
 import { checkConversionSupport } from '../../legacy/custody/refuse-old-hosts.ts'
+import { refusal } from '../refusals.ts'
 
 /** Throws SchedulerError. */
 export const planConversion = (
@@ -35,9 +35,9 @@ export const planConversion = (
       each.project === request.project && isSameFolder(each, request) && each.phase !== 'failed',
   )
   if (earlier && isConverting(earlier))
-    throw refusal(request, `${hostName(state, earlier.host)} is still at it; try again later`)
+    throw refuse(request, `${hostName(state, earlier.host)} is still at it; try again later`)
   if (earlier && (!awaitsUp(earlier) || earlier.volume !== request.volume))
-    throw refusal(request, `it has become the volume ${earlier.key} already`)
+    throw refuse(request, `it has become the volume ${earlier.key} already`)
   const { source, path = request.path, host, mounts } = earlier ?? locateFolder(view, request)
   const folder = { source, ...(path && { path }), host, mounts }
   // Services that wait for the volume do not start for a second copy.
@@ -45,12 +45,11 @@ export const planConversion = (
   const plan: FolderConversion = { ...request, ...folder, phase, switched: [] }
   const obstacle =
     checkConversionSupport(state) ?? checkOtherProjects(view, plan) ?? checkName(state, plan)
-  if (obstacle) throw refusal(plan, obstacle)
+  if (obstacle) throw refuse(plan, obstacle)
   return plan
 }
 
-const refusal = (folder: Folder, reason: string): SchedulerError =>
-  new SchedulerError('conflict', `cannot convert ${folderName(folder)}: ${reason}`)
+const refuse = (folder: Folder, reason: string) => refusal(`convert ${folderName(folder)}`, reason)
 
 const locateFolder = (view: ClusterView, request: ConversionRequest) => {
   const services = [...view.state.services].filter(
@@ -62,28 +61,28 @@ const locateFolder = (view: ClusterView, request: ConversionRequest) => {
   if (!folder) {
     const names = [...new Set(binds.map(folderName))].join(', ')
     const next = names ? `they mount ${names}` : 'first run serfnode up with the folder'
-    throw refusal(request, `no deployed service of ${request.project} mounts it; ${next}`)
+    throw refuse(request, `no deployed service of ${request.project} mounts it; ${next}`)
   }
   if (isSystemPath(folder.source))
-    throw refusal(request, 'it belongs to the running system, and holds no data; keep the mount')
+    throw refuse(request, 'it belongs to the running system, and holds no data; keep the mount')
   if (folder.hasCopy)
-    throw refusal(request, 'no service writes to it, so it reaches other hosts as it is')
+    throw refuse(request, 'no service writes to it, so it reaches other hosts as it is')
   const uses = services.flatMap(([key, { spec }]) =>
     listFolderMounts(spec, folder).map((mount) => ({ ...mount, key, spec })),
   )
   const global = uses.find(({ spec }) => spec.placement.is_global)
   if (global)
-    throw refusal(request, `${global.key} has mode: global, and so its own data on each host`)
+    throw refuse(request, `${global.key} has mode: global, and so its own data on each host`)
   const stray = uses.find(({ source }) => findSubpath(folder.source, source) === undefined)
   if (stray)
-    throw refusal(
+    throw refuse(
       request,
       `it is deployed both as ${folder.source} and as ${stray.source}; run serfnode up for the whole project first`,
     )
   const [host = '', ...others] = new Set(uses.flatMap(({ key }) => listHosts(view, key)))
   if (others.length > 0) {
     const names = [host, ...others].map((id) => hostName(view.state, id)).join(' and ')
-    throw refusal(
+    throw refuse(
       request,
       `${names} each have their own, and a volume is on one host; merge the folders there, and deploy their services with a constraint on node.hostname`,
     )
