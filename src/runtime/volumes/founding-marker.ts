@@ -18,10 +18,8 @@ export const readFoundingMarker = async (
   key: FoundingKey,
 ): Promise<FoundingMarker | undefined> =>
   findFoundingMarkers(await docker.listVolumes()).find(
-    // A marker from an early release has no scope, and applies to all nodes of the role on the
-    // engine.
     ({ cluster, role, scope }) =>
-      cluster === key.cluster && role === key.role && (scope === key.scope || scope === ''),
+      cluster === key.cluster && role === key.role && scope === key.scope,
   )
 
 export const writeFoundingMarker = async (
@@ -57,15 +55,9 @@ export const findFoundingMarkers = (volumes: readonly DockerVolume[]): FoundingM
       [LABEL.founded]: stage,
       [LABEL.cluster]: cluster = '',
       [LABEL.role]: role = '',
+      [LABEL.nodeContainer]: scope = '',
     } = Labels
-    if (stage === undefined) return []
-    return {
-      name,
-      stage,
-      cluster,
-      role,
-      scope: Labels[LABEL.nodeContainer] ?? '',
-    }
+    return stage === undefined ? [] : { name, stage, cluster, role, scope }
   })
 
 const markerName = ({ cluster, role, scope }: FoundingKey): string =>
