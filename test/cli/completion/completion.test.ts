@@ -110,10 +110,14 @@ describe('zsh completion', () => {
   test('has every command and option, with its description', async () => {
     const script = await scriptFor('zsh')
     for (const { name, options } of await loadCompletions()) {
-      if (!name.includes(' ')) assert.match(script, new RegExp(`^ {4}'${name}:`, 'm'))
-      assert.match(script, new RegExp(`^ {4}${name.replace(' ', '/')}\\)$`, 'm'))
+      if (!name.includes(' ')) assert.match(script, new RegExp(`^${name}:`, 'm'))
+      const key = name.replace(' ', '/')
       for (const flag of options.flatMap(({ flags }) => flags)) {
-        assert.match(script, new RegExp(`[')*]${flag}=?\\[`), `${name} ${flag}`)
+        assert.match(
+          script,
+          new RegExp(`^${key} (\\*|\\(.*?\\))?${flag}=?\\[`, 'm'),
+          `${name} ${flag}`,
+        )
       }
     }
   })
