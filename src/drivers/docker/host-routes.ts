@@ -1,6 +1,7 @@
 // Reads the routes, addresses and DNS options of the engine's host, through a helper container in its
 // network.
 
+import { embedScript } from '../../lib/embed-script.ts'
 import {
   contains,
   ipFamily,
@@ -15,28 +16,9 @@ import type { DockerNetwork } from './client.ts'
 import { DockerError } from './errors.ts'
 import { type HelperContext, runNodeHelper } from './helpers/node-helper.ts'
 
-/** Prints the options of a resolv.conf as one word, such as `options=ndots:5,edns0,`. */
-export const OPTIONS_AWK = `
-  BEGIN { printf "options=" }
-  $1 == "options" { for (i = 2; i <= NF; i++) printf "%s,", $i }`
-
-/**
- * Prints `routes`, the options, the destinations, and a full stop, as one line. That line may be cut
- * off, so single addresses come last. Docker gives a bridge two routes to its IPv6 subnet; they count as one.
- */
-export const ROUTES_AWK = `
-  $1 ~ /^(broadcast|multicast|anycast|unreachable|prohibit|throw)$/ { next }
-  { to = ($1 == "local" || $1 == "blackhole") ? $2 : $1 }
-  { device = ""; for (i = 2; i < NF; i++) if ($i == "dev") device = $(i + 1) }
-  seen[to, device]++ { next }
-  to ~ /^(fe80:|127\\.)/ { next }
-  to ~ /\\// { ranges = ranges " " to; next }
-  { addresses = addresses " " to }
-  END { print "routes " ENVIRON["options"] ranges addresses " ." }`
-
-const SCRIPT = `set -o pipefail
-export options=$(awk '${OPTIONS_AWK}' /etc/resolv.conf 2>/dev/null)
-{ ip -o -4 route show table all && { ip -o -6 route show table all 2>/dev/null || true; }; } | awk '${ROUTES_AWK}'`
+export const OPTIONS_AWK = embedScript('./dns-options.awk', import.meta.url)
+export const ROUTES_AWK = embedScript('./host-routes.awk', import.meta.url)
+const SCRIPT = embedScript('./host-routes.bash', import.meta.url)
 
 /** A wider route, such as a VPN's 0.0.0.0/1, stands for the default route. */
 const MIN_PREFIX = { 4: 8, 6: 16 }
@@ -57,7 +39,7 @@ export const readHostRoutes = async (
   purpose = 'host-routes',
 ): Promise<HostRoutes> => {
   const line = await runNodeHelper(context, purpose, {
-    Entrypoint: ['/bin/bash', '-c', SCRIPT],
+    Entrypoint: ['/bin/bash', '-c', SCRIPT, 'bash', OPTIONS_AWK, ROUTES_AWK],
     Cmd: [],
     HostConfig: { NetworkMode: 'host' },
   })

@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { setPriority } from 'node:os'
+import { embedScript } from '../../lib/embed-script.ts'
 import { pause } from '../../lib/time.ts'
 import type { HandlerSpec } from './types.ts'
 
@@ -30,15 +31,7 @@ export const BASE_ENVIRONMENT: SandboxEnvironment = {
   LANG: 'C.UTF-8',
 }
 
-// Handlers are the first to be killed when memory is short, leave no core files, and have a process
-// limit. That limit is generous, because it counts one uid across all nodes on the engine.
-const PREPARE_SCRIPT =
-  'umask 007; echo 500 2>/dev/null >/proc/self/oom_score_adj; ulimit -c 0; ulimit -p 1024'
-const RESIDENT_SCRIPT = `${PREPARE_SCRIPT}; exec "$@"`
-// After a run, kill every process of its uid, even one that started its own session. `kill -1`
-// spares the shell itself.
-const ONE_SHOT_SCRIPT = `${PREPARE_SCRIPT}; "$@"; status=$?; kill -KILL -1 2>/dev/null; exit $status`
-
+const RUN_HANDLER = embedScript('./run-handler.sh', import.meta.url)
 const NICE = 5
 const KILL_TIMEOUT_MS = 2_000
 
@@ -73,16 +66,9 @@ export const createSandbox = ({
   return {
     dir,
     start: (command, { env, resident = false }) => {
-      const script = resident ? RESIDENT_SCRIPT : ONE_SHOT_SCRIPT
+      const shell = ['/bin/sh', '-c', RUN_HANDLER, 'sh', resident ? 'resident' : 'once']
       // If the agent is killed, the process dies with it, unless it resets the parent-death signal.
-      const [file = '', ...args] = [
-        ...dropPrivileges,
-        '--pdeathsig=KILL',
-        '/bin/sh',
-        '-c',
-        script,
-        'sh',
-      ]
+      const [file = '', ...args] = [...dropPrivileges, '--pdeathsig=KILL', ...shell]
       const child = spawn(file, [...args, ...command], {
         cwd: dir,
         env: { ...BASE_ENVIRONMENT, HOME: dir, ...sandboxEnv, ...env },

@@ -1,17 +1,11 @@
 import { type HelperContext, runNodeHelper } from '../../drivers/docker/helpers/node-helper.ts'
+import { embedScript } from '../../lib/embed-script.ts'
 import { NetworkError } from '../errors.ts'
 
 /** A range that neither Docker's random ports nor the nodes' published ports use. */
 const SOURCE_PORTS = '32768-49151'
 
-/** Tries nft and legacy iptables, since some kernels have only one of them. */
-const SCRIPT = `
-rule="POSTROUTING -p udp --sport $1 ! -o lo -j MASQUERADE --to-ports ${SOURCE_PORTS}"
-for kind in nft legacy; do
-  iptables-$kind -w 2 -t nat -C $rule 2>/dev/null && echo ready && exit
-  problem=$(iptables-$kind -w 2 -t nat -A $rule 2>&1) && echo ready && exit
-done
-echo "$problem" | tr '\\n' ' '`
+const SCRIPT = embedScript('./source-port.sh', import.meta.url)
 
 /**
  * Makes outgoing gossip use a source port other than the published one. Otherwise the host's
@@ -21,7 +15,7 @@ echo "$problem" | tr '\\n' ' '`
 export const changeSourcePort = async (helper: HelperContext, port: number): Promise<void> => {
   const line = await runNodeHelper(helper, 'source-port', {
     Entrypoint: ['/bin/sh', '-c', SCRIPT, 'sh'],
-    Cmd: [String(port)],
+    Cmd: [String(port), SOURCE_PORTS],
     HostConfig: { NetworkMode: `container:${helper.node.id}`, CapAdd: ['NET_ADMIN', 'NET_RAW'] },
   })
   if (line === 'ready') return

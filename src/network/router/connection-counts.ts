@@ -1,5 +1,7 @@
 // Counts the TCP connections that each container of this host has accepted through the router.
 
+import { embedScript } from '../../lib/embed-script.ts'
+
 const SETS = [
   { name: 'accepted4', header: 'ip', type: 'ipv4_addr' },
   { name: 'accepted6', header: 'ip6', type: 'ipv6_addr' },
@@ -19,12 +21,8 @@ export const COUNTER_RULES = SETS.map(
     `tcp flags & (syn | ack) == syn | ack update @${name} { ${header} saddr counter }`,
 )
 
-/** One `nft` process finds only one of the sets that it is asked to list. */
-const LIST_COUNTERS = [
-  'sh',
-  '-ec',
-  SETS.map(({ name }) => `nft list set inet router ${name}`).join('; '),
-]
+const LIST_SETS = embedScript('./list-sets.sh', import.meta.url)
+const LIST_COUNTERS = ['sh', '-ec', LIST_SETS, 'sh', ...SETS.map(({ name }) => name)]
 
 type CountsByAddress = ReadonlyMap<string, number>
 

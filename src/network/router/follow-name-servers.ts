@@ -1,7 +1,9 @@
 // Docker gives a container the host's name servers each time it starts. The router outlives those
 // containers, so the node tells it the servers before each start.
+
 import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
+import { embedScript } from '../../lib/embed-script.ts'
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { pollUntil } from '../../lib/time.ts'
@@ -28,10 +30,8 @@ export type NameServerFollowerOptions = {
 const RESTART_POLL = { timeoutMs: 30_000, intervalMs: 200 }
 const DOCKER_24_API_MINOR = 43
 
-/** /run is new at each start of the router, so the file keeps the first servers since then. */
-const READ_SCRIPT = `[ -e /run/first-servers ] || echo "$1" >/run/first-servers
-cat /run/first-servers /etc/resolv.conf`
-export const WRITE_SCRIPT = `printf '%s\\n' "$@" >/run/upstreams.new; mv /run/upstreams.new /run/upstreams`
+const READ_SCRIPT = embedScript('./read-servers.sh', import.meta.url)
+export const WRITE_SCRIPT = embedScript('./write-upstreams.sh', import.meta.url)
 
 /** Returns a function that gives the router the host's current name servers. It never rejects. */
 export const createNameServerFollower = (options: NameServerFollowerOptions) => {

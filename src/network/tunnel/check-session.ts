@@ -1,7 +1,11 @@
 // One exec in the router serves all checks of the tunnel, so that they cost the engine no request.
+
 import { PassThrough } from 'node:stream'
 import type { Docker } from '../../drivers/docker/client.ts'
-import { CHECK_PROGRAM } from './check-program.ts'
+import { embedScript } from '../../lib/embed-script.ts'
+import { WIREGUARD_PORT } from './wireguard-config.ts'
+
+export const CHECK_PROGRAM = embedScript('./check-tunnel.pl', import.meta.url)
 
 /** Runs a command of `CHECK_PROGRAM`. Undefined if the router or the engine did not answer. */
 export type RunCheck = (...words: readonly (string | number)[]) => Promise<string | undefined>
@@ -38,7 +42,7 @@ const startExec = (
 
   const read = async (): Promise<void> => {
     const { output } = await docker.execStream(router, {
-      cmd: ['perl', '-e', CHECK_PROGRAM],
+      cmd: ['perl', '-e', CHECK_PROGRAM, `${WIREGUARD_PORT}`],
       stdin,
       signal: AbortSignal.any([signal, ended.signal]),
     })

@@ -3,6 +3,7 @@
 
 import type { SshHost } from '../../drivers/docker/endpoint/ssh.ts'
 import { createWaker } from '../../lib/async.ts'
+import { embedScript, withVariables } from '../../lib/embed-script.ts'
 import { joinHostPort } from '../../lib/net.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { deadlineSignal } from '../../lib/time.ts'
@@ -19,19 +20,11 @@ const WATCH_SECONDS = 60
 /** For the machine's report of a packet, which on a busy machine comes long after its kernel's answer. */
 const REPORT_DELAY_MS = 10_000
 
-/** A packet socket gets what the firewall is about to drop. Debian and Ubuntu always have Perl. */
-const WATCH_SCRIPT = String.raw`[ "$(id -u)" = 0 ] || as_root='sudo -n'
-exec $as_root perl -e '
-my ($AF_PACKET, $SOCK_DGRAM, $IPV4, $TCP) = (17, 2, unpack("S", pack("n", 0x800)), 6);
-socket(my $socket, $AF_PACKET, $SOCK_DGRAM, $IPV4) or exit 1;
-$| = 1;
-alarm ${WATCH_SECONDS};
-print "watching\n";
-while (defined recv($socket, my $packet, 64, 0)) {
-  my ($first, $protocol) = unpack("C x8 C", $packet);
-  exit if $protocol == $TCP && vec($packet, ($first & 15) * 2 + 1, 16) == ${GOSSIP_PORT};
-}' </dev/null
-`
+const WATCH_SCRIPT = withVariables(embedScript('./watch-port.sh', import.meta.url), {
+  PROGRAM: embedScript('./watch-port.pl', import.meta.url),
+  GOSSIP_PORT,
+  WATCH_SECONDS,
+})
 
 /**
  * Throws CommandError if no packet from this host reaches the machine at any of its addresses. Where
@@ -66,7 +59,8 @@ const isUnreachable = async (
   dial: () => Promise<boolean>,
   signal: AbortSignal,
 ): Promise<boolean> => {
-  const [stop, changed] = [new AbortController(), createWaker()]
+  const stop = new AbortController()
+  const changed = createWaker()
   let isWatching = false
   const setWatching = (value: boolean): void => {
     isWatching = value

@@ -1,6 +1,7 @@
 import { lookup } from 'node:dns/promises'
 import { parseEngineAddress } from '../../drivers/docker/endpoint/address.ts'
 import type { SshHost } from '../../drivers/docker/endpoint/ssh.ts'
+import { embedScript } from '../../lib/embed-script.ts'
 import { normalizeIp } from '../../lib/ip.ts'
 import { deadlineSignal, pause } from '../../lib/time.ts'
 import type { HostInterface } from '../../network/advertise/host-address/host-network.ts'
@@ -17,7 +18,7 @@ export type LoginFacts = {
   interfaces: HostInterface[] | undefined
 }
 
-const SCRIPT = `echo "login $SSH_CONNECTION"; PATH=$PATH:/sbin:/usr/sbin; ip -o -4 address && echo listed\n`
+const SCRIPT = embedScript('./login-facts.sh', import.meta.url)
 const TIMEOUT_MS = 60_000
 const LOOKUP_TIMEOUT_MS = 5_000
 

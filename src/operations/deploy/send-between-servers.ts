@@ -1,6 +1,7 @@
 // Copies the image of Serfnode from a host to a new machine, without passing it through this one. The
 // new machine listens at the gossip port, which must be open for the hosts anyway. The image is no
 // secret, so it travels in clear; its hash travels over ssh, and is checked before the image is loaded.
+
 import type { Docker } from '../../drivers/docker/client.ts'
 import type { SshHost } from '../../drivers/docker/endpoint/ssh.ts'
 import { helperConfig } from '../../drivers/docker/helpers/helper-config.ts'
@@ -11,6 +12,7 @@ import {
 } from '../../drivers/docker/helpers/lifecycle.ts'
 import { imageFingerprint } from '../../drivers/docker/image-fingerprint.ts'
 import { MEGABYTE, toMegabytes } from '../../drivers/docker/transfer/streams.ts'
+import { embedScript, withVariables } from '../../lib/embed-script.ts'
 import { describeError } from '../../lib/errors.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
@@ -38,50 +40,17 @@ const RECEIVER = 'serfnode-receiver'
 const TIMEOUT_MS = 30 * 60_000
 const SILENCE_SECONDS = 20
 
-/** Copies `size` bytes from the connection that begins with `hash`, and reports each megabyte. */
-const RECEIVE_PROGRAM = String.raw`
-my ($hash, $size) = @ARGV;
-my ($AF_INET, $SOCK_STREAM, $received) = (2, 1, 0);
-$SIG{ALRM} = sub { die "nothing arrived at TCP port ${GOSSIP_PORT} for ${SILENCE_SECONDS} s\n" };
-alarm ${SILENCE_SECONDS};
-socket(my $listener, $AF_INET, $SOCK_STREAM, 0) or die "socket: $!\n";
-bind($listener, pack("S n x12", $AF_INET, ${GOSSIP_PORT})) && listen($listener, 16) or die "listen: $!\n";
-while (accept(my $peer, $listener)) {
-  vec(my $readable = "", fileno $peer, 1) = 1;
-  my $bytes;
-  next unless select($readable, undef, undef, 2) && sysread($peer, $bytes, 64) && $bytes eq $hash;
-  syswrite($peer, "ok");
-  while ($received < $size) {
-    alarm ${SILENCE_SECONDS};
-    my $count = sysread($peer, $bytes, 65536) or die "the connection ended early\n";
-    print $bytes or die "write: $!\n";
-    print STDERR "received $received\n" if ($received += $count) % ${MEGABYTE} < $count;
-  }
-  exit;
-}`
-
-/**
- * Only a port that Docker publishes passes ufw, and the machine has no image yet, so the receiver's
- * image is the machine's own Perl. The archive has no name, so it cannot be left behind.
- */
-export const receiveScript = (hash: string, size: number): string => `
-clean_up() { docker rm -f ${RECEIVER}; docker rmi ${RECEIVER}; }
-main() {
-  clean_up >/dev/null 2>&1
-  trap 'clean_up >/dev/null 2>&1' EXIT
-  trap 'exit 1' HUP INT PIPE TERM
-  set -e
-  file=$(mktemp -p /var/tmp); exec 3>"$file" 4<"$file" 5<"$file"; rm "$file"
-  perl=$(command -v perl) || { echo 'it has no Perl'; exit 1; }
-  tar -chf - "$perl" $(ldd "$perl" | grep -o '/[^ ]*') 2>/dev/null | docker import - ${RECEIVER} >/dev/null
-  docker run --name ${RECEIVER} --label ${LABEL.helper}=image-receiver --log-driver none --read-only \\
-    --user 65534 --cap-drop ALL -p ${GOSSIP_PORT}:${GOSSIP_PORT} \\
-    ${RECEIVER} "$perl" -e '${RECEIVE_PROGRAM}' ${hash} ${size} >&3
-  [ "$(sha256sum <&4)" = '${hash}  -' ] || { echo 'the archive was changed on its way'; exit 1; }
-  docker load -q <&5
-}
-main </dev/null
-`
+export const receiveScript = (hash: string, size: number): string =>
+  withVariables(embedScript('./receive-image.sh', import.meta.url), {
+    PROGRAM: embedScript('./receive-image.pl', import.meta.url),
+    HASH: hash,
+    SIZE: size,
+    LABEL: LABEL.helper,
+    RECEIVER,
+    GOSSIP_PORT,
+    SILENCE_SECONDS,
+    MEGABYTE,
+  })
 
 const senderConfig = (request: SendRequest) =>
   helperConfig({

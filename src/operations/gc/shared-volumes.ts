@@ -2,6 +2,7 @@ import type { Docker } from '../../drivers/docker/client.ts'
 import type { ContainerCreate } from '../../drivers/docker/container-types.ts'
 import { runHelper } from '../../drivers/docker/helpers/lifecycle.ts'
 import { type ContainerLogLine, logLines } from '../../drivers/docker/log-lines.ts'
+import { embedScript } from '../../lib/embed-script.ts'
 import { deadlineSignal } from '../../lib/time.ts'
 import { isAnonymousVolume, LABEL } from '../../runtime/labels.ts'
 import { findLeftoverVolumes } from '../../runtime/volumes/leftover-volumes.ts'
@@ -13,9 +14,7 @@ type VolumeInspector = Pick<
   'listVolumes' | 'listImages' | 'createContainer' | 'startContainer' | 'logs' | 'removeContainer'
 >
 
-/** For each volume that has a parent.json, prints the volume's index and that one-line file. */
-const SCRIPT =
-  'cd /volumes; for index in *; do if [ -f "$index/parent.json" ]; then echo "$index $(cat "$index/parent.json")"; fi; done'
+const SCRIPT = embedScript('./read-parent-files.sh', import.meta.url)
 const TIMEOUT_MS = 60_000
 
 /**

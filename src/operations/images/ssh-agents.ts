@@ -6,6 +6,7 @@ import { readFile, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { CommandError } from '../../lib/command-error.ts'
+import { embedScript } from '../../lib/embed-script.ts'
 import { makeSocketFolder } from '../../lib/socket-folder.ts'
 import { deadlineSignal } from '../../lib/time.ts'
 
@@ -38,7 +39,7 @@ const startAgent = async (keys: readonly string[], request: AgentRequest): Promi
   const folder = await makeSocketFolder()
   cleanups.push(() => rm(folder, { recursive: true, force: true }))
   const socket = join(folder, 'agent')
-  const command = ['-a', socket, 'sh', '-c', 'echo; cat; kill "$SSH_AGENT_PID"']
+  const command = ['-a', socket, 'sh', '-c', embedScript('./hold-agent.sh', import.meta.url)]
   const agent = spawn('ssh-agent', command, { env, stdio: ['pipe', 'pipe', 'ignore'] })
   cleanups.push(() => agent.stdin.destroy())
   try {

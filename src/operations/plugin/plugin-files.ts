@@ -4,8 +4,8 @@
 import { lstat, mkdir, readFile, rename, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CommandError } from '../../lib/command-error.ts'
+import { embedScript } from '../../lib/embed-script.ts'
 import { writeDurable } from '../../lib/files.ts'
-import { HIDE_FLAGS } from '../../lib/launcher/hidden-flags.ts'
 import { shellQuote } from '../../lib/strings.ts'
 import type { PluginFolders } from './plugin-folders.ts'
 
@@ -13,6 +13,7 @@ export type PluginName = 'serfnode' | 'compose'
 
 /** Later versions recognize the script by this. */
 const HEADER = '#!/bin/sh\n# Written by: serfnode plugin install\n'
+export const HIDE_FLAGS = embedScript('./hide-flags.sh', import.meta.url).trim()
 const MAX_SCRIPT_BYTES = 16_384
 
 const pluginPath = (folder: string, name: PluginName): string => join(folder, `docker-${name}`)

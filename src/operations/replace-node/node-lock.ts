@@ -7,6 +7,7 @@ import { helperConfig } from '../../drivers/docker/helpers/helper-config.ts'
 import { createHelper, removeHelper } from '../../drivers/docker/helpers/lifecycle.ts'
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import { CommandError } from '../../lib/command-error.ts'
+import { embedScript } from '../../lib/embed-script.ts'
 import { pollUntil } from '../../lib/time.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { ignoreNotFound } from '../../runtime/remove-container.ts'
@@ -15,6 +16,7 @@ import type { NodeSession } from './session.ts'
 const HEARTBEAT_MS = 5_000
 /** A network connection can break without being closed. */
 const MAX_SILENCE_S = 30
+const HOLD_LOCK = embedScript('./hold-lock.bash', import.meta.url)
 /** A lock that does not run for this long belongs to a command that was killed before its start. */
 const MAX_IDLE_MS = 3_000
 const WAIT = { timeoutMs: 600_000, intervalMs: 100 }
@@ -100,7 +102,7 @@ const ignoreConflict = (error: unknown): undefined => {
 const lockConfig = (image: string): ContainerCreate =>
   helperConfig({
     Image: image,
-    Entrypoint: ['bash', '-c', `while read -t ${MAX_SILENCE_S}; do :; done`],
+    Entrypoint: ['bash', '-c', HOLD_LOCK, 'bash', `${MAX_SILENCE_S}`],
     Labels: { [LABEL.helper]: 'lock' },
     OpenStdin: true,
     StdinOnce: true,

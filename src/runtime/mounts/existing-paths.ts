@@ -1,16 +1,18 @@
 // Finds out which paths an engine's host has, without creating any.
+
 import { hasCause } from '../../drivers/docker/causes.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import type { MountSpec } from '../../drivers/docker/container-types.ts'
 import { isPodman } from '../../drivers/docker/engine-features.ts'
 import { helperConfig } from '../../drivers/docker/helpers/helper-config.ts'
 import { withHelper } from '../../drivers/docker/helpers/lifecycle.ts'
+import { embedScript } from '../../lib/embed-script.ts'
 import { deadlineSignal } from '../../lib/time.ts'
 import { runAttachedHelper } from '../attached-helper.ts'
 import { LABEL } from '../labels.ts'
 import { findHelperImage, PATH_HELPER } from './path-helper.ts'
 
-const TEST_PATHS = 'chroot "/paths/0" or die "$!\\n"; print map { -e $_ ? 1 : 0 } @ARGV'
+const TEST_PATHS = embedScript('./test-paths.pl', import.meta.url)
 const TIMEOUT_MS = 60_000
 
 export const toMount = (path: string, index = 0): MountSpec => ({

@@ -19,8 +19,6 @@ const IDLE_TIMEOUT_MS = 300_000
 
 const WRITER_CAPABILITIES = ['CHOWN', 'DAC_OVERRIDE', 'FOWNER', 'FSETID']
 
-export const UNPACK = 'tar -x --numeric-owner --warning=no-timestamp'
-
 /** Helpers run the image of their host's node. */
 export const findHelperImage = async (docker: Pick<Docker, 'listContainers'>): Promise<string> => {
   const node = (await docker.listContainers()).find(isHostNode)

@@ -3,22 +3,13 @@
 import { hasCause } from '../../drivers/docker/causes.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { inspectVolumeIfExists } from '../../drivers/docker/inspect.ts'
+import { embedScript } from '../../lib/embed-script.ts'
 import { describeError } from '../../lib/errors.ts'
 import { removeVolumeIfFree } from '../volumes/remove-volume.ts'
-import { type ArchiveSource, packHostPath, runWriter, UNPACK } from './path-helper.ts'
+import { type ArchiveSource, packHostPath, runWriter } from './path-helper.ts'
 import { CONTENT, copyMarkerName, copyVolumeName } from './stored-copies.ts'
 
-/** The hash finds an archive that was cut off, and files that changed while they were read. */
-export const STORE = `
-cd /copy; exec 9>lock; flock 9
-trap 'rm -rf incoming; cat >/dev/null' EXIT
-rm -rf incoming; mkdir incoming
-${UNPACK} -C incoming
-node /usr/lib/serfnode/path-probe.cjs hash:incoming/${CONTENT} | grep -q "$1" ||
-  { echo 'it has changed while it was copied' >&2; exit 1; }
-sync -f .
-[ -e ${CONTENT} ] || mv incoming/${CONTENT} .
-sync .`
+export const STORE = embedScript('./store-copy.sh', import.meta.url)
 
 export const storeCopy = async (
   docker: Docker,

@@ -4,7 +4,8 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { ROOT } from '../../../scripts/setup/paths.ts'
-import { HIDE_FLAGS, revealFlag } from '../../../src/lib/launcher/hidden-flags.ts'
+import { revealFlag } from '../../../src/lib/launcher/hidden-flags.ts'
+import { HIDE_FLAGS } from '../../../src/operations/plugin/plugin-files.ts'
 
 test('a launcher hides each flag that Node.js would take, and the command gets every word back', () => {
   const flags = ['--env-file', '--env-file=a b', '--env-file-if-exists']

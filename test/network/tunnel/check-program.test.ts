@@ -3,15 +3,16 @@ import { spawn, spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { describe, type TestContext, test } from 'node:test'
-import { CHECK_PROGRAM } from '../../../src/network/tunnel/check-program.ts'
+import { CHECK_PROGRAM } from '../../../src/network/tunnel/check-session.ts'
+import { WIREGUARD_PORT } from '../../../src/network/tunnel/wireguard-config.ts'
 
 /** A network of its own, which has only loopback and allows raw sockets. */
-const ISOLATED = ['-rn', 'sh', '-ec', 'ip link set lo up; exec perl -e "$0"']
+const ISOLATED = ['-rn', 'sh', '-ec', 'ip link set lo up; exec perl -e "$0" "$@"']
 const skip = spawnSync('unshare', [...ISOLATED, '1']).status !== 0 && 'needs unshare, ip and perl'
 const SILENT = '192.0.2.1'
 
 const start = (context: TestContext) => {
-  const program = spawn('unshare', [...ISOLATED, CHECK_PROGRAM])
+  const program = spawn('unshare', [...ISOLATED, CHECK_PROGRAM, `${WIREGUARD_PORT}`])
   context.after(() => program.kill())
   const lines = createInterface(program.stdout)[Symbol.asyncIterator]()
   return { program, next: async (): Promise<string> => (await lines.next()).value }

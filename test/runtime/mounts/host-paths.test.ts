@@ -4,8 +4,9 @@ import { buffer } from 'node:stream/consumers'
 import { describe, type TestContext, test } from 'node:test'
 import type { Docker } from '../../../src/drivers/docker/client.ts'
 import { DockerError } from '../../../src/drivers/docker/errors.ts'
+import { closeManagedRoot } from '../../../src/runtime/legacy/close-managed-root.ts'
 import { listExistingPaths } from '../../../src/runtime/mounts/existing-paths.ts'
-import { closeManagedRoot, MANAGED_ROOT } from '../../../src/runtime/mounts/managed-root.ts'
+import { MANAGED_ROOT } from '../../../src/runtime/mounts/managed-root.ts'
 import { findHelperImage, packHostPath } from '../../../src/runtime/mounts/path-helper.ts'
 import {
   copyMarkerName,

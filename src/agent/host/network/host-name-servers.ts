@@ -1,8 +1,10 @@
 // Decides when the router gets the host's name servers: before a container starts, as in Docker.
+
 import type { Docker } from '../../../drivers/docker/client.ts'
 import { runNodeHelper } from '../../../drivers/docker/helpers/node-helper.ts'
 import { wakeOnDockerEvent } from '../../../drivers/docker/wake-on-event.ts'
 import { createWaker } from '../../../lib/async.ts'
+import { embedScript } from '../../../lib/embed-script.ts'
 import { createNameServerFollower } from '../../../network/router/follow-name-servers.ts'
 import type { Router } from '../../../network/router/router.ts'
 import { LABEL } from '../../../runtime/labels.ts'
@@ -12,8 +14,7 @@ import type { HostContext } from '../host-context.ts'
 /** A container that starts with outdated name servers is better than none. */
 const MAX_WAIT_MS = 10_000
 const EVENT_DELAY_MS = 500
-
-const PRINT_SERVERS = `$1 == "nameserver" { list = list " " $2 } END { print "servers" list }`
+const PRINT_SERVERS = embedScript('./name-servers.awk', import.meta.url)
 
 export const openHostNameServers = ({ engine, node, signal }: HostContext, router: Router) => {
   const { docker } = engine

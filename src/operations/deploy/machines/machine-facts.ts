@@ -1,4 +1,5 @@
 // What `host add` reads from a machine before it changes any.
+
 import { secretHistory } from '../../../cluster/secret/replace/secret-state.ts'
 import { findHostNode } from '../../../connect/nodes/find-host.ts'
 import { readNodeSecret } from '../../../connect/nodes/node-secret.ts'
@@ -6,6 +7,7 @@ import type { ContainerInspect, Docker } from '../../../drivers/docker/client.ts
 import type { SshHost } from '../../../drivers/docker/endpoint/ssh.ts'
 import { isDockerError } from '../../../drivers/docker/errors.ts'
 import { CommandError } from '../../../lib/command-error.ts'
+import { embedScript } from '../../../lib/embed-script.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { deadlineSignal } from '../../../lib/time.ts'
 import { assertRunsRemoteNodes } from '../../run-node/security-modes.ts'
@@ -35,23 +37,7 @@ export type MachineFacts = SystemFacts & {
 }
 
 const TIMEOUT_MS = 60_000
-
-/** `uname -m` would name the kernel's type, which is arm64 also under a 32-bit Raspberry Pi OS. */
-const SCRIPT = `
-main() {
-  echo "hostname=$(uname -n)"
-  if docker version >/dev/null; then echo docker=usable; return; fi
-  echo "arch=$(dpkg --print-architecture)"
-  grep -Eq '^ID(_LIKE)?=.*(debian|ubuntu)' /etc/os-release && echo debian=yes
-  [ "$(id -u)" = 0 ] || as_root='sudo -n'
-  $as_root true && echo root=yes
-  if $as_root docker version >/dev/null; then echo docker=denied
-  elif ! command -v docker >/dev/null; then echo docker=missing
-  elif dpkg --audit | grep -Eq '^ docker(.io|-cli) '; then echo docker=missing
-  else echo docker=unusable; fi
-}
-main </dev/null 2>/dev/null
-`
+const SCRIPT = embedScript('./machine-facts.sh', import.meta.url)
 
 /** Throws CommandError if the script did not run: some cloud images answer a root login only with a message. */
 export const parseSystemFacts = (at: string, lines: readonly string[]): SystemFacts => {

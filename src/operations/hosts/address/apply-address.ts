@@ -3,6 +3,7 @@ import type { HostClient } from '../../../connect/api/host-client.ts'
 import { isHostReachable } from '../../../connect/engine/host-engines.ts'
 import type { ContainerInspect, Docker } from '../../../drivers/docker/client.ts'
 import { CommandError } from '../../../lib/command-error.ts'
+import { embedScript } from '../../../lib/embed-script.ts'
 import { pollUntil } from '../../../lib/time.ts'
 import {
   ADDRESS_CHOICE_FILE,
@@ -12,10 +13,7 @@ import {
 import { type AddressedHost, listAddressedHosts } from './host-addresses.ts'
 
 const APPLY = { timeoutMs: 120_000, intervalMs: 300 }
-
-/** The restart comes late, because the result of this script may travel through the agent. */
-const SAVE_AND_RESTART = `printf %s "$1" >"$2.new"; : >"$3"; sync "$2.new"; mv "$2.new" "$2"; sync "\${2%/*}"
-(sleep 0.5; s6-svc -r /run/service/agent) >/dev/null 2>&1 &`
+const SAVE_AND_RESTART = embedScript('./save-and-restart.sh', import.meta.url)
 
 /** The SERF_IP of a node's container. */
 export const findSerfIp = ({ Config }: Pick<ContainerInspect, 'Config'>): string | undefined =>

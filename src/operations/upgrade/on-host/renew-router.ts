@@ -1,5 +1,6 @@
 import type { Docker } from '../../../drivers/docker/client.ts'
 import { removeHelper } from '../../../drivers/docker/helpers/lifecycle.ts'
+import { embedScript } from '../../../lib/embed-script.ts'
 import { probeTunnels } from '../../doctor/probe-tunnels.ts'
 import type { NodeSession } from '../../replace-node/session.ts'
 import { findRouter } from '../read-installation.ts'
@@ -8,7 +9,7 @@ import { untilNoProblem } from './confirm-return.ts'
 /** What works in a router. `tunnels` counts the hosts that answer it. */
 type RouterHealth = { isConfigured: boolean; tunnels: number }
 
-const HAS_RULES_AND_DNS = 'nft list tables | grep -q . && grep -qsx unbound /proc/[0-9]*/comm'
+const HAS_RULES_AND_DNS = embedScript('./has-rules-and-dns.sh', import.meta.url)
 
 /**
  * Returns a function that makes the node recreate the router, unless the router already runs `image`,

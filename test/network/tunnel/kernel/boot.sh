@@ -11,6 +11,7 @@ for applet in $(busybox --list | grep -vx busybox); do ln -s busybox "busybox/$a
 ln -s /busybox/busybox usr/sbin/modprobe
 
 nftables=$(find "/usr/lib/modules/$version" -name 'nft_*' -printf '%f\n' | cut -d. -f1)
+# shellcheck disable=SC2086 # Each module is an argument.
 modprobe --set-version "$version" --show-depends --all wireguard veth nf_conntrack_netlink $nftables |
   awk '$1 == "insmod" { print "/usr" substr($2, index($2, "/lib/")) }' | sort -u | xargs cp --parents -t .
 find usr/lib/modules -name '*.xz' -exec unxz {} +

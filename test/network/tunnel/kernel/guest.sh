@@ -38,6 +38,7 @@ END
 
 # Runs a command as in the container of router $1.
 in_router() {
+  # shellcheck disable=SC2016 # The inner shell expands these.
   UPLINK_GATEWAY=172.2$1.0.1 ip netns exec "router$1" sh -ec \
     'mount --bind $0/run /run; mount --bind $0/saved /var/lib/router; exec "$@"' "/tmp/router$1" "${@:2}"
 }
@@ -58,7 +59,7 @@ fragments() { awk '/^Ip: [0-9]/ { print $20 }' /proc/net/snmp; }
 bytes_sent() { in_router 1 wg show wg0 transfer | awk '{ sum += $3 } END { print sum }'; }
 count_peers() { in_router 1 wg show wg0 peers | wc -l; }
 
-check() { echo 1 "$@" | in_router 1 perl /test/checks.pl | cat; }
+check() { echo 1 "$@" | in_router 1 perl /test/checks.pl 7840 | cat; }
 
 # Turns router 1 to a fallback that passes nothing on, and sends one datagram from there over UDP.
 try_udp() {

@@ -1,21 +1,17 @@
-/*
- * The Perl program that checks the tunnel from inside the router. It is sent with the exec, so it works
- * in routers of every release. A request is a line `ID COMMAND ARGUMENT...`, and is answered by a line
- * `ID RESULT`, in any order. Waits count rounds, so a stall does not look like loss. Every idle host
- * runs it, so it starts no process for a ping, and loads no module: `Socket` would take over 1 MB.
- *
- *   ping BYTES REQUESTS ADDRESS...          `yes` if an echo request of that size is answered, or `no`
- *   age KEY                                 the seconds since that peer's last handshake
- *   send HOST PORT HEX IGNORED ADDRESS...   sends a datagram from WireGuard's port, and pings after it:
- *                                           `udp` if WireGuard data returns from HOST in a datagram that
- *                                           is not IGNORED bytes long, or else the result of the ping
- */
-import { WIREGUARD_PORT } from './wireguard-config.ts'
-
-export const CHECK_PROGRAM = String.raw`
+# Checks the tunnel from inside the router. It is sent with the exec, so it works
+# in routers of every version. A request is a line `ID COMMAND ARGUMENT...`, and is answered by a line
+# `ID RESULT`, in any order. Waits count rounds, so a stall does not look like loss. Every idle host
+# runs it, so it starts no process for a ping, and loads no module: `Socket` would take over 1 MB.
+# Its argument is WireGuard's port.
+#
+#   ping BYTES REQUESTS ADDRESS...          `yes` if an echo request of that size is answered, or `no`
+#   age KEY                                 the seconds since that peer's last handshake
+#   send HOST PORT HEX IGNORED ADDRESS...   sends a datagram from WireGuard's port, and pings after it:
+#                                           `udp` if WireGuard data returns from HOST in a datagram that
+#                                           is not IGNORED bytes long, or else the result of the ping
 use strict;
 my ($AF_INET, $SOCK_RAW, $ICMP, $UDP) = (2, 3, 1, 17);
-my ($PORT, $ROUNDS, $ROUND_SECONDS) = (${WIREGUARD_PORT}, 6, 0.5);
+my ($PORT, $ROUNDS, $ROUND_SECONDS) = (shift, 6, 0.5);
 my ($input, $is_reading, @pings) = ('', 1);
 
 sub answer { syswrite STDOUT, "$_[0] $_[1]\n" }
@@ -126,4 +122,4 @@ while ($is_reading || @pings) {
   }
   begin_rounds();
   read_requests() if vec($readable, 0, 1);
-}`
+}

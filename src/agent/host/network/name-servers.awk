@@ -1,0 +1,2 @@
+$1 == "nameserver" { list = list " " $2 }
+END { print "servers" list }

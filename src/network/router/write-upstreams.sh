@@ -1,0 +1,2 @@
+printf '%s\n' "$@" >/run/upstreams.new
+mv /run/upstreams.new /run/upstreams

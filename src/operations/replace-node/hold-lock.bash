@@ -1,0 +1,1 @@
+while read -rt "$1"; do :; done

@@ -1,0 +1,1 @@
+nft list tables | grep -q . && grep -qsx unbound /proc/[0-9]*/comm

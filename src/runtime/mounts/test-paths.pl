@@ -1,0 +1,2 @@
+chroot "/paths/0" or die "$!\n";
+print map { -e $_ ? 1 : 0 } @ARGV;
