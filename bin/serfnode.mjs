@@ -1,6 +1,6 @@
 #!/bin/sh
 ':' //; for _sn do shift; case $_sn in --env-file*) _sn=serfnode:$_sn; esac; set -- "$@" "$_sn"; done
-':' //; export _SERFNODE_ENV="$({ grep -az '^\([0-9]\|[^=]*[^[:alnum:]_=]\)' | base64; } 2>/dev/null </proc/self/environ)"
+':' //; _SERFNODE_ENV="$({ grep -az '^\([0-9]\|[^=]*[^[:alnum:]_=]\)' | base64; } 2>/dev/null </proc/self/environ)"; export _SERFNODE_ENV
 ':' //; exec node -- "$0" "$@"
 
 // The lines above are comments to Node.js, and all that `sh` runs. They keep our arguments from Node.js

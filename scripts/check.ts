@@ -1,4 +1,4 @@
-// npm run check: format, lint, types and the unit tests. It needs neither Serf nor Docker.
+// npm run check: format, lint, types, shell and Perl scripts, and the unit tests. It needs neither Serf nor Docker.
 import { describeError } from '../src/lib/errors.ts'
 import { stopSignal } from './setup/stop-signal.ts'
 import { isUnitTest } from './test/declaration.ts'

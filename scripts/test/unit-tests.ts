@@ -37,7 +37,7 @@ export const groupIntoProcesses = (
 
 type UnitRunOptions = JobControl & {
   compiled: CompiledTests
-  /** Whether to check format, lint and types too. */
+  /** Whether to check format, lint, types and scripts too. */
   checks: boolean
   repeat?: number
 }

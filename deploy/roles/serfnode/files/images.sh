@@ -19,5 +19,6 @@ if [ -z "$1" ] && docker image inspect "$2" >/dev/null 2>&1; then
   children=$(docker run --rm --network none --label io.serfnode.helper=cli "$2" validate /serfnode.yml --json \
     2>/dev/null | tr -d ' "\n' | sed -n 's/.*,images:\[\([^]]*\)\].*/\1/p' | tr , ' ')
   for child in $children; do echo '{"child":"'"$child"'"}'; done
+  # shellcheck disable=SC2086 # Each image is an argument.
   images "" $children
 fi

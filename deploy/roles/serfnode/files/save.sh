@@ -17,6 +17,7 @@ if [ ! -d "$folder" ]; then
   mv "$folder.new" "$folder"
 fi
 cd "$folder"
+# shellcheck disable=SC2012 # split has chosen the names.
 wc -c part.* | awk -v count="$(ls part.* | wc -l)" '
   $2 != "total" { bytes += $1; name[NR] = $2; upto[NR] = bytes }
   END { for (n = 1; n <= count; n++) printf "%s %d %d %.0f %.0f\n", name[n], n, count, upto[n] / 1e6, bytes / 1e6 }'

@@ -11,8 +11,10 @@ names=
 if [ "$2" = true ]; then
   id=$(docker inspect --format '{{.Id}}' "$1")
   all=$(docker ps -aq --filter "label=io.serfnode.owner=$id")
+  # shellcheck disable=SC2086 # Each id is an argument.
   names=$(docker inspect --format '{{range .Mounts}}{{if eq .Type "volume"}}{{.Name}} {{end}}{{end}}' "$id" $all)
 fi
+# shellcheck disable=SC2046 # Without the flag there must be no argument.
 docker run --rm --label io.serfnode.helper=cli -v /var/run/docker.sock:/var/run/docker.sock \
   "$image" rm $([ "$2" != true ] || echo --volumes) "$1"
 for name in $names; do
