@@ -10,11 +10,8 @@ import { describeError } from '../../lib/errors.ts'
 import { stableHash } from '../../lib/hash.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
-import {
-  closeManagedRoot,
-  MANAGED_ROOT,
-  MANAGED_ROOT_MOUNTS,
-} from '../../runtime/mounts/managed-root.ts'
+import { closeManagedRoot } from '../../runtime/legacy/close-managed-root.ts'
+import { MANAGED_ROOT, MANAGED_ROOT_MOUNTS } from '../../runtime/mounts/managed-root.ts'
 import { type ArchiveSource, packHostPath, runWriter } from '../../runtime/mounts/path-helper.ts'
 import { CONTENT, findStoredCopy } from '../../runtime/mounts/stored-copies.ts'
 import { storeCopy } from '../../runtime/mounts/transfer-copy.ts'
