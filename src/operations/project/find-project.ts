@@ -51,7 +51,7 @@ export const chooseFolder = async (
       ),
     ),
   )
-  const { staysWithTarget } = await import('./linked-folder.ts')
+  const { staysWithTarget } = await import('../legacy/linked-folder.ts')
   return (await staysWithTarget({ link, target }, context)) ? context.cwd : folder
 }
 

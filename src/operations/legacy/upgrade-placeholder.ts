@@ -5,21 +5,21 @@ import { spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { writeFile } from 'node:fs/promises'
-import { STATE_TABLE } from '../../../cluster/catalog/tags.ts'
-import { newMemberId } from '../../../cluster/membership/member-name.ts'
+import { STATE_TABLE } from '../../cluster/catalog/tags.ts'
+import { newMemberId } from '../../cluster/membership/member-name.ts'
 import {
   parseKeyring,
   renderKeyring,
   renderSerfConfig,
-} from '../../../cluster/membership/serf-config.ts'
-import type { HostClient } from '../../../connect/api/host-client.ts'
-import { readNodeFile } from '../../../connect/nodes/nodes.ts'
-import { joinHostPort } from '../../../lib/net.ts'
-import { pause } from '../../../lib/time.ts'
-import { UPGRADE_CAPABILITY } from '../../../spec/service/capabilities.ts'
-import { isHostReporting } from '../../../views/diagnosis/replica-diagnosis.ts'
-import type { PlacementView } from '../../../views/placement-view.ts'
-import { hasCapability } from '../../hosts/check-capabilities.ts'
+} from '../../cluster/membership/serf-config.ts'
+import type { HostClient } from '../../connect/api/host-client.ts'
+import { readNodeFile } from '../../connect/nodes/nodes.ts'
+import { joinHostPort } from '../../lib/net.ts'
+import { pause } from '../../lib/time.ts'
+import { UPGRADE_CAPABILITY } from '../../spec/service/capabilities.ts'
+import { isHostReporting } from '../../views/diagnosis/replica-diagnosis.ts'
+import type { PlacementView } from '../../views/placement-view.ts'
+import { hasCapability } from '../hosts/check-capabilities.ts'
 
 /** In memory, so that the keys reach no disk. */
 const CONFIG_FILE = '/dev/shm/serf.json'

@@ -11,7 +11,7 @@ import { warn } from '../../lib/terminal/screen.ts'
 import { COMPOSE_PROJECT_LABEL } from '../../runtime/networks/desired-networks.ts'
 import { findLeftoverVolumes } from '../../runtime/volumes/leftover-volumes.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
-import type { ProjectContext } from './project-files.ts'
+import type { ProjectContext } from '../project/project-files.ts'
 
 /** The project as it is read from each path. Undefined if it cannot be read from there. */
 type Readings = { link: LoadedProject | undefined; target: LoadedProject | undefined }
