@@ -3,14 +3,14 @@ import { type TestContext, test } from 'node:test'
 import { matchReplicas } from '../../src/operations/containers/replicas.ts'
 import { LABEL } from '../../src/runtime/labels.ts'
 import { INGRESS_PROJECT } from '../../src/spec/ingress/system-project.ts'
-import { INGRESS_CAPABILITY } from '../../src/spec/service/capabilities.ts'
+import { capabilitiesOf } from '../support/host-versions.ts'
 import { ingressView, UNISSUED, urlView } from '../views/ingress-fixture.ts'
 import { createStockedHost, hostView } from './stocked-host.ts'
 
 const openHost = async (t: TestContext, placement: object) => {
   const host = createStockedHost(t)
   await host.startNode()
-  const hosts = [hostView('h1', { fetching: [], capabilities: [INGRESS_CAPABILITY] })]
+  const hosts = [hostView('h1', { fetching: [], capabilities: capabilitiesOf('current') })]
   Object.assign(host.placement, { hosts, notices: [], ...placement })
   return host
 }

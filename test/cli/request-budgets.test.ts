@@ -1,10 +1,11 @@
 // An exec takes 60 to 100 ms, and over ssh each request is a round trip.
+
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import type { Docker } from '../../src/drivers/docker/client.ts'
 import { LABEL } from '../../src/runtime/labels.ts'
-import { IMAGES_CAPABILITY, NETWORKS_CAPABILITY } from '../../src/spec/service/capabilities.ts'
 import { printing } from '../runtime/stocked-engine.ts'
+import { capabilitiesOf } from '../support/host-versions.ts'
 import { serfnode } from './harness.ts'
 import { createStockedHost, hostView } from './stocked-host.ts'
 
@@ -56,7 +57,7 @@ const countRequests = async (t: TestContext, line: string) => {
       'com.docker.compose.project': 'shop',
     })
   Object.assign(host.placement, {
-    hosts: [hostView('h1', { capabilities: [IMAGES_CAPABILITY, NETWORKS_CAPABILITY] })],
+    hosts: [hostView('h1', { capabilities: capabilitiesOf('1.1.0') })],
     replicas: SERVICES.map((service) => ({ project: 'shop', service, number: 1, host: 'h1' })),
   })
   host.answers['/v1/images/resolve'] = { images: [], architectures: ['amd64'] }

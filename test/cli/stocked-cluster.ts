@@ -1,4 +1,5 @@
 // Several stocked hosts whose nodes open tunnels to each other's engines. Commands run on the first.
+
 import { createServer, type Server } from 'node:http'
 import { Duplex, PassThrough, type Readable } from 'node:stream'
 import { buffer, text } from 'node:stream/consumers'
@@ -8,6 +9,7 @@ import type { ContainerInspect } from '../../src/drivers/docker/container-types.
 import { DockerError } from '../../src/drivers/docker/errors.ts'
 import { advertisedCapabilities, capabilityLabels } from '../../src/spec/versions/capabilities.ts'
 import { serveEngine } from '../runtime/served-engine.ts'
+import { capabilitiesOf, type HostVersion } from '../support/host-versions.ts'
 import { createStockedHost, hostView } from './stocked-host.ts'
 
 /** A request's query, or its body. If the route throws, the node refuses with that message. */
@@ -25,8 +27,8 @@ export const CAPABILITIES = advertisedCapabilities(capabilityLabels())
 export const currentHost = (id: string, changes: object = {}) =>
   hostView(id, { capabilities: CAPABILITIES, ...changes })
 
-export const hostWithout = (id: string, capability: string, changes: object = {}) =>
-  currentHost(id, { capabilities: CAPABILITIES.filter((each) => each !== capability), ...changes })
+export const olderHost = (id: string, version: HostVersion, changes: object = {}) =>
+  hostView(id, { capabilities: capabilitiesOf(version), ...changes })
 
 /** Unlike `fakeBridge`, it passes on the end of a channel, which tunnels and leases need. */
 const bridgeTo =

@@ -40,6 +40,8 @@ export const createStockedHost = (t: TestContext, composeFile?: string) => {
     '/v1/projects': { services: [] },
     '/v1/kv': { items: [] },
     '/v1/members': { members: [] },
+    '/v1/releases': { releases: [] },
+    '/v1/settings': { settings: {} },
   }
   /** Each as `PATH BODY`. */
   const posts: string[] = []

@@ -3,8 +3,8 @@ import { describe, type TestContext, test } from 'node:test'
 import { createHostClient } from '../../src/connect/api/host-client.ts'
 import { runHostAction } from '../../src/dashboard/actions/host-actions.ts'
 import type { DashboardAction } from '../../src/dashboard/protocol.ts'
-import { LIFECYCLE_CAPABILITY } from '../../src/spec/service/capabilities.ts'
 import { createStockedHost, hostView, serviceView } from '../cli/stocked-host.ts'
+import { capabilitiesOf } from '../support/host-versions.ts'
 
 /** `shop/web` has three replicas, which are ready again at once after a restart. */
 const openShop = async (t: TestContext) => {
@@ -15,7 +15,7 @@ const openShop = async (t: TestContext) => {
   const replica = { project: 'shop', service: 'web', host: 'h1', ready: true, status }
   Object.assign(stocked.placement, {
     index: '1',
-    hosts: [hostView('h1', { capabilities: [LIFECYCLE_CAPABILITY] })],
+    hosts: [hostView('h1', { capabilities: capabilitiesOf('current') })],
     replicas: numbers.map((number) => ({ ...replica, number })),
   })
   const previous = { image: 'app', version: 'a', differs: [] }

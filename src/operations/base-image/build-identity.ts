@@ -11,7 +11,7 @@ export const PACKAGES_LABEL = 'io.serfnode.packages'
 /** Identifies a build of Serfnode, alike on every machine, processor and base image. */
 export type BuildIdentity = {
   version: string
-  /** The hash of the files that the image is built from. Images before 1.2.0 have none. */
+  /** The hash of the files that the image is built from. Images up to 1.1.0 have none. */
   content?: string | undefined
 }
 

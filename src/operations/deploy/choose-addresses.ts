@@ -17,7 +17,6 @@ import {
 } from '../../network/advertise/host-address/address-files.ts'
 import { describeHostNetwork, dialFromHost } from '../../network/advertise/host-address/helper.ts'
 import type { HostNetwork } from '../../network/advertise/host-address/host-network.ts'
-import { ADDRESS_CAPABILITY } from '../../spec/service/capabilities.ts'
 import { SERFNODE_IMAGE } from '../base-image/base-image.ts'
 import type { OperationContext } from '../context.ts'
 import { awaitAddress, findSerfIp, saveAddressChoice } from '../hosts/address/apply-address.ts'
@@ -47,8 +46,8 @@ import {
   tryCandidate,
 } from '../hosts/address/trial.ts'
 import { awaitCluster } from '../hosts/await-cluster.ts'
-import { hasCapability } from '../hosts/check-capabilities.ts'
 import { HOST_NODE } from '../hosts/host-node.ts'
+import { choosesAddresses } from '../legacy/host-address.ts'
 import { withNodeLock } from '../replace-node/node-lock.ts'
 import { findUsedHostPorts, firstFreePort, GOSSIP_PORT } from '../run-node/gossip-port.ts'
 import { requestToken } from './cluster-token.ts'
@@ -91,7 +90,7 @@ const tryAddresses = async (trial: Trial): Promise<AddressChoice | undefined> =>
   const hosts = first ? [] : await listLiveHosts(client)
   const members = hosts.flatMap(({ gossip }) => gossip ?? [])
   const towards = members.map(({ addr }) => addr)
-  const others = hosts.filter((host) => !host.isSelf && hasCapability(host, ADDRESS_CAPABILITY))
+  const others = hosts.filter((host) => !host.isSelf && choosesAddresses(host))
   const [host, own, used, dialers] = await Promise.all([
     describeHostNetwork(added, { towards }),
     first && trial.companions && describeHostNetwork(local, { towards: [] }),
@@ -128,7 +127,7 @@ const findMovableHost = async (client: HostClient): Promise<AddressedHost | unde
     client.docker.inspectContainer(client.id),
     client.docker.readText(client.id, ADDRESS_CHOICE_FILE),
   ])
-  if (!self || others.length > 0 || !hasCapability(self, ADDRESS_CAPABILITY)) return undefined
+  if (!self || others.length > 0 || !choosesAddresses(self)) return undefined
   const { addresses, fixed } = await readListeners(client.docker, node.Id, self)
   const hasRemoteMember = members.some(
     ({ addr, status }) => status === 'alive' && addr !== self.gossip?.addr,

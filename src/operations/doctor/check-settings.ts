@@ -1,7 +1,6 @@
 import { type HostClient, withTimeout } from '../../connect/api/host-client.ts'
-import { VARIABLES_CAPABILITY } from '../../spec/service/capabilities.ts'
 import { MISSING_VARIABLES } from '../../spec/settings/host-settings.ts'
-import { hasCapability } from '../hosts/check-capabilities.ts'
+import { isUnknownTo } from '../legacy/host-settings.ts'
 import { type Finding, warning } from './finding.ts'
 import { attempt } from './observe-host.ts'
 
@@ -11,7 +10,7 @@ const TIMEOUT_MS = 20_000
 export const checkSettings = async (node: HostClient): Promise<Finding[]> => {
   const client = withTimeout(node, TIMEOUT_MS)
   const { self, hosts } = await client.hosts()
-  const own = hosts.find((host) => host.id === self && hasCapability(host, VARIABLES_CAPABILITY))
+  const own = hosts.find((host) => host.id === self && !isUnknownTo(host, MISSING_VARIABLES))
   const view = own && (await attempt(client.get('/v1/settings'))).value
   if (!own || !view || view.settings[MISSING_VARIABLES]) return []
   const verdict = warning(

@@ -1,8 +1,9 @@
 import { withHostState } from '../../views/diagnosis/problem-title.ts'
 import { isHostReporting } from '../../views/diagnosis/replica-diagnosis.ts'
 import { isNewerVersion } from '../base-image/build-identity.ts'
+import { predatesTunnels } from '../legacy/without-router.ts'
 import { failed, isFailed, ok, unchecked, type Verdict, warning } from './finding.ts'
-import { findOverload, type Observation, predatesTunnels } from './observation.ts'
+import { findOverload, type Observation } from './observation.ts'
 
 const MAX_SKEW_MS = 5_000
 

@@ -1,7 +1,8 @@
+import { predatesTunnels } from '../legacy/without-router.ts'
 import { type Finding, isFailed, needsFix } from './finding.ts'
 import { judgeCluster } from './judge-cluster.ts'
 import { hasRoundTrip } from './judge-tunnel.ts'
-import { type Observation, predatesTunnels } from './observation.ts'
+import type { Observation } from './observation.ts'
 
 export type Admission = {
   /** `alone`: the others are too old for a tunnel, or it is the command's own host and none is up. */

@@ -1,8 +1,9 @@
 import { splitHostPort } from '../../lib/net.ts'
+import { predatesTunnels } from '../legacy/without-router.ts'
 import { failed, ok, unchecked, type Verdict, warning } from './finding.ts'
 import { adviseStatus } from './judge-host.ts'
 import { judgePorts, listClosed } from './judge-ports.ts'
-import { findPath, type Observation, predatesTunnels } from './observation.ts'
+import { findPath, type Observation } from './observation.ts'
 import { MAX_PACKET_BYTES } from './probe-tunnels.ts'
 
 const findPeer = (from: Observation, to: Observation) =>

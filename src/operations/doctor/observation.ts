@@ -2,7 +2,6 @@
 import type { ClusterProblem } from '../../views/diagnosis/problem.ts'
 import type { HostView } from '../../views/placement-view.ts'
 import type { DnsReply, PathReport, ProbeReport } from '../../views/schema/host-probe.ts'
-import { isNewerVersion } from '../base-image/build-identity.ts'
 import type { TunnelReport } from './probe-tunnels.ts'
 
 /** `problem`: why it could not be tried. */
@@ -44,7 +43,3 @@ export const findPath = (from: Observation, to: Observation): PathReport | undef
 /** The probe may be too slow on just such a host, so its record counts too. */
 export const findOverload = ({ host, node }: Observation): string | undefined =>
   node.value?.overload ?? host.overload
-
-/** Routers and tunnels came with 1.1.0. */
-export const predatesTunnels = ({ engine }: Pick<Observation, 'engine'>): boolean =>
-  /^\d/.test(engine.value?.version ?? '') && isNewerVersion('1.1.0', engine.value?.version ?? '')

@@ -3,11 +3,10 @@
 
 import { describeUnreachable, isHostReachable } from '../../connect/engine/host-engines.ts'
 import { CommandError } from '../../lib/command-error.ts'
-import { CUSTODY_CAPABILITY } from '../../spec/service/capabilities.ts'
 import { listCopies, listCopyNames } from '../../views/diagnosis/copy-notes.ts'
 import { listVolumes } from '../../views/diagnosis/custody-notes.ts'
 import type { HostView, PlacementView } from '../../views/placement-view.ts'
-import { hasCapability } from '../hosts/check-capabilities.ts'
+import { hasUnknownVolumes } from '../legacy/host-removal.ts'
 import { listCurrentVolumes } from '../volumes/current-volumes.ts'
 import { isInVolumeScope, type VolumeScope } from '../volumes/project-volumes.ts'
 
@@ -19,8 +18,7 @@ export const assertDeletable = (placement: PlacementView, scope: VolumeScope): v
   const selected = listCurrentVolumes(placement).filter((each) => isInVolumeScope(each, scope))
   for (const host of listAbsentHosts(placement)) {
     const volumes = selected.filter((each) => each.host === host.id).map(({ name }) => name)
-    // An older host may keep no records of its volumes.
-    if (volumes.length === 0 && hasCapability(host, CUSTODY_CAPABILITY)) continue
+    if (volumes.length === 0 && !hasUnknownVolumes(host)) continue
     const subject = listVolumes({ volumes }) || `the volumes that ${host.name} may have`
     const isAmbiguous = placement.hosts.some((other) => other !== host && other.name === host.name)
     throw new CommandError(

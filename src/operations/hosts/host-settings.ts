@@ -1,16 +1,14 @@
 import type { ApiBody } from '../../api/schema/components.ts'
-import type { HostClient } from '../../connect/api/host-client.ts'
 import { requireHost } from '../../connect/nodes/find-host.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { pollUntil } from '../../lib/time.ts'
-import { SETTINGS_CAPABILITY, VARIABLES_CAPABILITY } from '../../spec/service/capabilities.ts'
 import { isIngressSetting, MISSING_VARIABLES } from '../../spec/settings/host-settings.ts'
 import type { OperationContext } from '../context.ts'
+import { assertKnownToNode } from '../legacy/host-settings.ts'
 import { watchDefaultBinding } from './address/default-binding.ts'
-import { requireOwnCapability } from './check-capabilities.ts'
 import { startHost } from './host-node.ts'
-import { checkIngressChanges, loadIngressChanges } from './ingress-settings.ts'
+import { checkFloatingAddress, loadIngressChanges } from './ingress-settings.ts'
 
 export type SettingsView = ApiBody<'HostSettings'>
 
@@ -19,7 +17,7 @@ const APPLY_TIMEOUT_MS = 90_000
 const POLL_MS = 300
 
 export const readHostSettings = async (context: OperationContext): Promise<SettingsView> =>
-  (await checkRelease(await requireHost(context))).get('/v1/settings')
+  (await requireHost(context)).get('/v1/settings')
 
 /** Stores settings for all hosts, and resolves when they have applied them or the time is up. */
 export const applyHostSettings = async (
@@ -27,10 +25,9 @@ export const applyHostSettings = async (
   context: OperationContext,
 ): Promise<SettingsView> => {
   const settings = await loadIngressChanges(changes, context.cwd)
-  const client = await checkRelease(await startHost(context))
-  await checkIngressChanges(client, settings)
-  if (MISSING_VARIABLES in settings)
-    await requireOwnCapability(client, VARIABLES_CAPABILITY, MISSING_VARIABLES)
+  const client = await startHost(context)
+  assertKnownToNode(await client.hosts(), Object.keys(settings))
+  await checkFloatingAddress(client, settings['floating_address'])
   await client.post('/v1/settings', { settings })
   const listRebinding = settings['cluster_bind'] === '' ? watchDefaultBinding(client) : undefined
   const read = async (): Promise<SettingsView> => {
@@ -46,7 +43,7 @@ export const applyHostSettings = async (
 
 /** When a setting that no host applies now takes effect. Undefined for the others. */
 export const findLaterEffect = (name: string, { ingress }: SettingsView): string | undefined => {
-  if (name === MISSING_VARIABLES) return 'the next up through a host of Serfnode 1.10 or later'
+  if (name === MISSING_VARIABLES) return 'the next up through a host that is up to date'
   if (!isIngressSetting(name)) return undefined
   if (!ingress) return 'the first route'
   if (name === 'acme_directory')
@@ -72,9 +69,6 @@ export const selectStatuses = (
     return { name, state, problems: own.flatMap(({ problems }) => problems) }
   })
 }
-
-const checkRelease = (client: HostClient): Promise<HostClient> =>
-  requireOwnCapability(client, SETTINGS_CAPABILITY, 'shared settings')
 
 /** The agents restart meanwhile, this host's too, so a call may fail. */
 const awaitApplied = async (

@@ -3,10 +3,8 @@ import { resolve } from 'node:path'
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { findPemCertificates, listInvalidSettings } from '../../spec/ingress/settings.ts'
-import { INGRESS_CAPABILITY } from '../../spec/service/capabilities.ts'
 import { isIngressSetting, MAX_SETTING_LENGTH } from '../../spec/settings/host-settings.ts'
 import { readTextFile, tryReadText } from '../../spec/yaml/read-file.ts'
-import { requireOwnCapability } from './check-capabilities.ts'
 
 type Changes = Record<string, string>
 
@@ -36,11 +34,11 @@ const readAuthority = async (path: string): Promise<string> => {
   return pem
 }
 
-/** Throws CommandError. */
-export const checkIngressChanges = async (client: HostClient, changes: Changes): Promise<void> => {
-  const name = Object.keys(changes).find(isIngressSetting)
-  if (name) await requireOwnCapability(client, INGRESS_CAPABILITY, name)
-  const address = changes['floating_address']
+/** Throws CommandError `conflict` if a member has that address. */
+export const checkFloatingAddress = async (
+  client: HostClient,
+  address: string | undefined,
+): Promise<void> => {
   if (!address) return
   const [{ members }, { hosts }] = await Promise.all([client.get('/v1/members'), client.hosts()])
   const member = members.find(({ addr, status }) => addr === address && status !== 'left')

@@ -1,5 +1,6 @@
 import { STATE_DIR } from '../../cluster/secret/secret-file.ts'
 import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
+import { ignoreMissingRoute } from '../../connect/legacy/missing-routes.ts'
 import { findHostNode } from '../../connect/nodes/find-host.ts'
 import { listNodes } from '../../connect/nodes/nodes.ts'
 import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
@@ -30,7 +31,6 @@ import {
 import { removeVolumeIfFree } from '../../runtime/volumes/remove-volume.ts'
 import { findClusterIdentity } from '../../spec/compose/cluster-name.ts'
 import { INGRESS_PROJECT } from '../../spec/ingress/system-project.ts'
-import { SETTINGS_CAPABILITY } from '../../spec/service/capabilities.ts'
 import { toConvertCommand } from '../../spec/service/folder-conversion.ts'
 import {
   HOST_SETTING_NAMES,
@@ -41,7 +41,6 @@ import type { OperationContext, StreamingContext } from '../context.ts'
 import { discardNode } from '../replace-node/backup-node.ts'
 import { findNamed, listLeftovers } from '../replace-node/leftovers.ts'
 import { awaitCluster } from './await-cluster.ts'
-import { hasCapability } from './check-capabilities.ts'
 import { hasHostNetworking, removeHostNetworking } from './host-networking.ts'
 import { HOST_NODE } from './host-node.ts'
 import { handOver } from './leave/hand-over.ts'
@@ -65,9 +64,7 @@ export const listIdleHostData = async (host: HostClient): Promise<string[] | und
   if (hosts.length !== 1 || hasApp || oneOffs.length > 0) return undefined
   const [{ items }, shared] = await Promise.all([
     host.get('/v1/kv'),
-    hosts.every((own) => hasCapability(own, SETTINGS_CAPABILITY))
-      ? host.get('/v1/settings')
-      : undefined,
+    host.get('/v1/settings').catch(ignoreMissingRoute),
   ])
   const resets = [...HOST_SETTING_NAMES, ...INGRESS_SETTING_NAMES].flatMap((name) =>
     shared?.settings[name] ? `${name}=` : [],

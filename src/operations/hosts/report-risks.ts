@@ -23,6 +23,6 @@ export const reportRisks = async (
     for (const line of summarizeRisks(risks)) err.line(printable(line))
     await client.post('/v1/risks/reported', { digest })
   } catch {
-    // The command has done its work. An older node lacks the route, and the next command asks again.
+    // The command has done its work, and the next command asks again.
   }
 }

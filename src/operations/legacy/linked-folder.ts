@@ -1,5 +1,5 @@
-// Behind a symlink, a project's name and `../x` follow the link's path, as in Compose. Before 1.6 they
-// followed its target. A project that has data under the target's name or paths stays with those.
+// Up to 1.1.0, for stored data. Behind a symlink, a project's name and `../x` followed the link's target,
+// and not its path as in Compose. A project that has data under the target's name or paths stays with those.
 
 import { existsSync } from 'node:fs'
 import { createHostClient } from '../../connect/api/host-client.ts'

@@ -1,6 +1,7 @@
-// A host before 1.7.0 ignores the announcement of an upgrade, and starts the replicas of another host
-// when it has seen no member with that host's id for 10 s. So a plain Serf with that id shows up every few
-// seconds. It has no published port, and therefore leaves again before it would be declared failed.
+// Up to 1.1.0, for running hosts. They ignore the announcement of an upgrade, and start the replicas of
+// another host when they have seen no member with that host's id for 10 s. So a plain Serf with that id shows
+// up every few seconds. It has no published port, and therefore leaves again before it would be declared failed.
+
 import { spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
@@ -16,10 +17,9 @@ import type { HostClient } from '../../connect/api/host-client.ts'
 import { readNodeFile } from '../../connect/nodes/nodes.ts'
 import { joinHostPort } from '../../lib/net.ts'
 import { pause } from '../../lib/time.ts'
-import { UPGRADE_CAPABILITY } from '../../spec/service/capabilities.ts'
+import { isOlderThan } from '../../spec/versions/is-older-than.ts'
 import { isHostReporting } from '../../views/diagnosis/replica-diagnosis.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
-import { hasCapability } from '../hosts/check-capabilities.ts'
 
 /** In memory, so that the keys reach no disk. */
 const CONFIG_FILE = '/dev/shm/serf.json'
@@ -44,7 +44,7 @@ const MAX_SEEDS = 3
 /** Returns the function that holds the host's place until its signal aborts, if any host needs that. */
 export const preparePlaceholder = async (node: HostClient, { self, hosts }: PlacementView) => {
   const oldPeers = hosts.filter(
-    (host) => host.id !== self && isHostReporting(host) && !hasCapability(host, UPGRADE_CAPABILITY),
+    (host) => host.id !== self && isHostReporting(host) && isOlderThan(host, '1.9.4'),
   )
   if (oldPeers.length === 0) return undefined
   const { self: member, members } = await node.get('/v1/members')

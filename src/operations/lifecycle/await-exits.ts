@@ -77,7 +77,7 @@ const awaitRun = async (
   return { ...target, view, containers }
 }
 
-/** An older host reports no exit code, so the container is asked first. */
+/** The container is asked first, since only the engine knows its id and the exact time. */
 const readExit = async ({
   container,
   containers: [first],

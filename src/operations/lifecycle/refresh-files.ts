@@ -2,8 +2,8 @@
 // Here the content has to travel: to the cluster's state, and to the containers that exist.
 
 import type { HostClient } from '../../connect/api/host-client.ts'
+import { isMissingRoute } from '../../connect/legacy/missing-routes.ts'
 import { describeError } from '../../lib/errors.ts'
-import { splitServiceKey, toServiceKey } from '../../lib/replica-key.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { toFilesToWrite, updateContainerFiles } from '../../runtime/files/container-files.ts'
@@ -28,17 +28,19 @@ export const refreshServiceFiles = async (
   if (!project || !host) return
   const own = targets.filter((target) => target.view && target.project === project.name)
   for (const service of new Set(own.map((target) => target.service))) {
-    const onDisk = await readFilesFromDisk(project, service).catch((error: unknown) => {
+    const keepFiles = (error: unknown): undefined => {
       warn(err, printable(`${service} keeps its configs and secrets: ${describeError(error)}`))
-      return []
-    })
-    if (onDisk.length === 0) continue
+    }
+    const onDisk = await readFilesFromDisk(project, service).catch(keepFiles)
+    if (!onDisk?.length) continue
     // The folder may be that of another deployment, whose secrets must not get into this one.
     if (options.projectName !== undefined && options.file === undefined) {
       warn(err, `${service} keeps its configs and secrets; to read them again, add -f FILE to -p`)
       continue
     }
-    const stored = await storeFiles(host, toServiceKey(project.name, service), onDisk, err)
+    const stored = await storeFiles(host, { project: project.name, service }, onDisk, err).catch(
+      (error: unknown) => (isMissingRoute(error) ? keepFiles(error) : Promise.reject(error)),
+    )
     const containers = own.flatMap((target) =>
       target.service === service ? target.containers : [],
     )
@@ -51,19 +53,10 @@ type StoredFiles = { version: string; files: readonly ReplicaFile[] }
 /** Resolves to those of the files that the deployed version has. */
 const storeFiles = async (
   host: HostClient,
-  serviceKey: string,
+  { project, service }: { project: string; service: string },
   onDisk: readonly ReplicaFile[],
   err: OperationContext['err'],
 ): Promise<StoredFiles | undefined> => {
-  const [project, service] = splitServiceKey(serviceKey)
-  const { self, hosts } = await host.hosts()
-  if (!hosts.find(({ id }) => id === self)?.capabilities) {
-    warn(
-      err,
-      `${service} keeps its configs and secrets: this host's Serfnode is too old to change them; apply changes with: serfnode up`,
-    )
-    return undefined
-  }
   checkTotalFileSize([{ files: onDisk }])
   const contents = new Map(onDisk.map(({ path, content }) => [path, content]))
   const body = { service, files: onDisk.map(({ path, content }) => ({ path, content })) }

@@ -1,8 +1,8 @@
 import { ignoreNotFound } from '../../runtime/remove-container.ts'
+import { checkRemovalOnOldHost } from '../legacy/replica-requests.ts'
 import { awaitReplicas } from './await-replicas.ts'
 import { attemptEach, type ReplicaControl, withoutProblems } from './replica-control.ts'
 import {
-  hostTooOld,
   outOfReach,
   type ReplicaProblem,
   type ReplicaTarget,
@@ -37,6 +37,6 @@ export const removeReplicas = async (
 }
 
 const findRemovalProblem = (target: ReplicaTarget): ReplicaProblem | [] => {
-  if (!target.view || takesRequests(target)) return []
-  return target.engine ? hostTooOld(target, 'leave it without a container') : outOfReach(target)
+  if (!target.view) return []
+  return target.engine ? checkRemovalOnOldHost(target) : outOfReach(target)
 }

@@ -2,7 +2,7 @@
 
 import type { HostEngine } from '../../connect/engine/cluster-engines.ts'
 import { describeUnreachable } from '../../connect/engine/host-engines.ts'
-import { LIFECYCLE_CAPABILITY, OUTCOMES_CAPABILITY } from '../../spec/service/capabilities.ts'
+import { acceptsAction } from '../../connect/legacy/request-fields.ts'
 import { isFinalState } from '../../spec/task/status.ts'
 import type { HostView, PlacementView, ReplicaView } from '../../views/placement-view.ts'
 import { replicaReason } from '../../views/text/replica-labels.ts'
@@ -94,15 +94,16 @@ export const isAtRest = (target: ReplicaTarget): boolean =>
 
 export const isJob = ({ view }: ReplicaTarget): boolean => view?.run !== undefined
 
-const hostCan =
-  (capability: string) =>
+const hostTakes =
+  (action: 'stop' | 'shutdown') =>
   ({ host, engine }: ReplicaTarget): boolean =>
-    engine !== undefined && (host?.capabilities?.includes(capability) ?? false)
+    engine !== undefined && host !== undefined && acceptsAction(host, action)
 
-/** A host of an older release knows only what is done to its containers. */
-export const takesRequests = hostCan(OUTCOMES_CAPABILITY)
+/** Whether its host can be asked to start it, to remove it, or to keep it stopped. */
+export const takesRequests = hostTakes('stop')
 
-export const isStoppedByHost = hostCan(LIFECYCLE_CAPABILITY)
+/** Whether its host can be asked to stop or restart its container. */
+export const isStoppedByHost = hostTakes('shutdown')
 
 /** What kept a command from acting on a replica. */
 export type ReplicaProblem = {
@@ -122,15 +123,5 @@ export const outOfReach = (target: ReplicaTarget): ReplicaProblem => {
     target,
     message: `${targetName(target)} has no container on a host that is up: ${reason || 'it is being placed'}`,
     hint: `to see more: serfnode explain ${targetName(target)}`,
-  }
-}
-
-/** `what` follows "is too old to". */
-export const hostTooOld = (target: ReplicaTarget, what: string): ReplicaProblem => {
-  const host = target.host?.name ?? 'this host'
-  return {
-    target,
-    message: `${targetName(target)}: the Serfnode on ${host} is too old to ${what}`,
-    hint: `update it with: serfnode upgrade ${host}`,
   }
 }

@@ -1,11 +1,12 @@
-// Starts replicas that are not running. A newer host does it itself, so that it can create a missing
-// container, write the files and run the hooks. On an older one the CLI starts the container.
+// Starts replicas that are not running. Their host does it, so that it can create a missing
+// container, write the files and run the hooks. The command starts a job that has run.
+
 import { judgeStart } from '../../runtime/replicas/start-verdict.ts'
+import { checkStartOnOldHost } from '../legacy/replica-requests.ts'
 import { awaitReplicas, findStartObstacle } from './await-replicas.ts'
 import { awaitsHooksOf, splitAtPreStart } from './hooks.ts'
 import { attemptEach, type ReplicaControl, withoutProblems } from './replica-control.ts'
 import {
-  hostTooOld,
   isJob,
   isRunning,
   outOfReach,
@@ -89,9 +90,7 @@ const findStartProblem = (target: ReplicaTarget): ReplicaProblem | [] => {
   const { stuck, status } = target.view ?? {}
   if (stuck && !status) return { target, message: `${target.container} does not run: ${stuck}` }
   if (target.containers.length > 0 || isStartedByHost(target)) return []
-  if (!isJobThatHasRun(target)) {
-    return target.view?.status?.no_container ? hostTooOld(target, 'create its container') : []
-  }
+  if (!isJobThatHasRun(target)) return checkStartOnOldHost(target)
   const hint = `run it again with: serfnode up ${target.service}`
   return { target, message: `${targetName(target)} is a job whose container is gone`, hint }
 }

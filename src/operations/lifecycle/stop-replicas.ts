@@ -1,19 +1,23 @@
-// Stops and kills replicas. A host stops its own. For a kill, and on an older host, the command signals
-// the containers, after it has asked the host to keep the replicas stopped.
+// Stops and kills replicas. A host stops its own. For a kill, the command signals the containers,
+// after it has asked the host to keep the replicas stopped.
+
 import { constants } from 'node:os'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { toServiceKey } from '../../lib/replica-key.ts'
 import { ignoreNotFound } from '../../runtime/remove-container.ts'
 import { isFinalState } from '../../spec/task/status.ts'
 import { listEngineContainers, type ProjectContainer } from '../containers/project-containers.ts'
+import {
+  checkSignalOnOldHost,
+  checkStopOnOldHost,
+  killOnOldHost,
+} from '../legacy/replica-requests.ts'
 import { takeLastCopies } from '../volumes/copy-now.ts'
 import { awaitReplicas } from './await-replicas.ts'
 import { attemptEach, type ReplicaControl, withoutProblems } from './replica-control.ts'
 import {
   hasProcess,
-  hostTooOld,
   isAtRest,
-  isRunning,
   isStoppedByHost,
   outOfReach,
   type ReplicaProblem,
@@ -102,10 +106,8 @@ const confirmStops = async (
 ]
 
 const findStopProblem = (target: ReplicaTarget): ReplicaProblem | [] => {
-  if (isAtRest(target) || takesRequests(target)) return []
-  if (!target.engine) return outOfReach(target)
-  const isPending = ['waiting', 'backoff'].includes(target.view?.status?.state ?? '')
-  return isPending && !isRunning(target) ? hostTooOld(target, 'stop it between two runs') : []
+  if (isAtRest(target)) return []
+  return target.engine ? checkStopOnOldHost(target) : outOfReach(target)
 }
 
 /** Its host may have started another container before it took the request. */
@@ -139,11 +141,8 @@ export const killReplicas = async (
   return problems
 }
 
-/** An older host would take SIGKILL for a crash, and restart the container. */
 const killForGood = (container: ProjectContainer, target: ReplicaTarget): Promise<void> =>
-  target.view && !takesRequests(target)
-    ? ignoreNotFound(container.docker.stopContainer(container.containerId, { timeoutS: 0 }))
-    : killContainer(container, 'SIGKILL')
+  killOnOldHost(container, target) ?? killContainer(container, 'SIGKILL')
 
 const sendSignal = async (
   control: ReplicaControl,
@@ -151,15 +150,11 @@ const sendSignal = async (
   signal: string,
 ): Promise<ReplicaProblem[]> => {
   const isTerminating = [SIGINT, SIGQUIT, SIGTERM].includes(signalNumber(signal) ?? 0)
-  const outdated = targets.filter((each) => each.view && isRunning(each) && !takesRequests(each))
+  const ending = isTerminating ? targets : []
   const problems = [
     ...targets.filter(({ engine }) => !engine).map(outOfReach),
-    ...(isTerminating
-      ? outdated.map((each) => hostTooOld(each, `keep it stopped after ${signal}`))
-      : []),
-    ...(await control.request(isTerminating ? targets.filter(takesRequests) : [], {
-      action: 'stop',
-    })),
+    ...ending.flatMap((target) => checkSignalOnOldHost(target, signal)),
+    ...(await control.request(ending.filter(takesRequests), { action: 'stop' })),
   ]
   const failures = await attemptEach(
     withoutProblems(targets, problems),

@@ -24,7 +24,7 @@ export const stopByHost = async (
   return (await Promise.all(batches.map((batch) => control.request(batch, request)))).flat()
 }
 
-/** Takes the host's part: for an older host, one without its node, or a container of no replica. */
+/** Takes the host's part: for a host that cannot be asked, or a container of no replica. */
 export const stopByEngine = async (
   { docker, containerId }: ProjectContainer,
   stop: ManualStop,

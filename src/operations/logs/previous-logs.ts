@@ -1,10 +1,12 @@
 // Reads and deletes the logs of replaced and failed containers. Each host's node serves its own,
 // on the control socket only, so they are reached through the host's engine.
+
 import * as v from 'valibot'
 import { createHostClient } from '../../connect/api/host-client.ts'
 import type { NodeClient } from '../../connect/api/node-client.ts'
-import { hasApiCode, noAnswer } from '../../connect/api/node-error.ts'
+import { noAnswer } from '../../connect/api/node-error.ts'
 import type { HostEngine } from '../../connect/engine/cluster-engines.ts'
+import { ignoreMissingRoute, isMissingRoute } from '../../connect/legacy/missing-routes.ts'
 import { assertNoOutage, findHostNode } from '../../connect/nodes/find-host.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { describeError } from '../../lib/errors.ts'
@@ -127,18 +129,15 @@ const byCreation = (a: PreviousLog, b: PreviousLog): number =>
   Date.parse(a.created) - Date.parse(b.created)
 
 const describeLeftOut = (host: string, error: unknown): string =>
-  hasApiCode(error, 'no-route')
-    ? `${host} keeps no logs of replaced containers until it is upgraded to Serfnode 1.7`
+  isMissingRoute(error)
+    ? `${host} keeps no logs of replaced containers until it is upgraded`
     : `the replaced containers of ${host} are left out: ${describeError(error)}`
 
-/** An older node has nothing to delete. */
 export const deleteSavedLogs = async (
   docker: Docker,
   scope: { project: string; services: readonly string[] | undefined },
   signal: AbortSignal,
 ): Promise<void> => {
   const node = await connectNode(docker, signal)
-  await node?.post('/v1/previous-logs/delete', scope).catch((error: unknown) => {
-    if (!hasApiCode(error, 'no-route')) throw error
-  })
+  await node?.post('/v1/previous-logs/delete', scope).catch(ignoreMissingRoute)
 }

@@ -10,7 +10,6 @@ import type { Docker } from '../../drivers/docker/client.ts'
 import { deferred } from '../../lib/async.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { pause } from '../../lib/time.ts'
-import { isUnknownOption } from '../../spec/legacy/reason-sentences.ts'
 import type { StreamingContext } from '../context.ts'
 import { listOneOffs, removeOneOffs } from './one-offs.ts'
 import type { TargetHost } from './target-host.ts'
@@ -69,7 +68,8 @@ const startGuard = async (nodeId: string, { target, slug, needsHeartbeats }: Lea
       if (stream === 'stdout') ready.resolve()
       else stderr += data.toString()
     }
-    throw explainGuardFailure(target.name, stderr)
+    const reason = stderr.trim() || 'no answer'
+    throw new CommandError('failed', `prepare the removal on ${target.name}: ${reason}`)
   }
   const ended = read()
     .catch(ready.reject)
@@ -77,16 +77,6 @@ const startGuard = async (nodeId: string, { target, slug, needsHeartbeats }: Lea
   await ready.promise
   return { input, ended }
 }
-
-const explainGuardFailure = (hostName: string, stderr: string): CommandError =>
-  isUnknownOption(stderr)
-    ? new CommandError('conflict', `the Serfnode on ${hostName} is too old for run --rm`, {
-        hint: `update it with: serfnode upgrade ${hostName}`,
-      })
-    : new CommandError(
-        'failed',
-        `prepare the removal on ${hostName}: ${stderr.trim() || 'no answer'}`,
-      )
 
 /** The guard, which runs in the node. */
 export const guardOneOff = async (

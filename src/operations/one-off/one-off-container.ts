@@ -2,7 +2,6 @@ import type { ApiBody } from '../../api/schema/components.ts'
 import type { ContainerCreate } from '../../drivers/docker/container-types.ts'
 import { toServiceKey } from '../../lib/replica-key.ts'
 import { LABEL } from '../../runtime/labels.ts'
-import { legacyAliases } from '../../runtime/legacy/network/legacy-container.ts'
 import {
   type ContainerNetworks,
   commonOptions,
@@ -15,10 +14,10 @@ import {
   type ReplicaEnvironment,
   serviceContainerBody,
 } from '../../runtime/replicas/replica-container.ts'
-import { REPLICA_NETWORK } from '../../runtime/replicas/replica-network.ts'
 import { namespaceOwners } from '../../spec/service/namespaces.ts'
 import { isOnlyInternal, type PublishedPort } from '../../spec/service/networking.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
+import { withSharedNetworkAliases } from '../legacy/one-off-aliases.ts'
 import { SLUG_LABEL } from './one-offs.ts'
 
 export type OneOff = {
@@ -79,7 +78,7 @@ export const oneOffContainer = (
   const body = namespaceOwners(spec).length > 0 ? withNamespaces(own, spec, owners) : own
   const connected = reservation
     ? withNetworks(body, toContainerNetworks(oneOff, reservation))
-    : onLegacyNetwork(body, oneOff)
+    : withoutReservation(body, oneOff)
   return { name: oneOffName(oneOff), ...connected }
 }
 
@@ -104,18 +103,13 @@ const toContainerNetworks = (
   return { connections, addresses: Object.fromEntries(addresses), dns, isInternal, hostDnsOptions }
 }
 
-const onLegacyNetwork = (
+const withoutReservation = (
   body: ContainerCreate,
-  { project, service, spec, useAliases }: OneOff,
+  oneOff: OneOff,
 ): Omit<OneOffContainer, 'name'> => {
-  const hasAliases = useAliases && !spec.networking && spec.host.NetworkMode === undefined
+  const { spec, useAliases } = oneOff
   return {
-    body: {
-      ...body,
-      ...(hasAliases && {
-        NetworkingConfig: legacyAliases(REPLICA_NETWORK, project, [service, ...spec.aliases]),
-      }),
-    },
+    body: useAliases ? withSharedNetworkAliases(body, oneOff) : body,
     networks: spec.networks.map(({ name, aliases }) => ({
       name,
       aliases: useAliases ? aliases : [],

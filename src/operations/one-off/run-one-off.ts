@@ -12,6 +12,7 @@ import { warn } from '../../lib/terminal/screen.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import { withPathsOfHost } from '../../spec/service/mounted-paths.ts'
 import type { StreamingContext } from '../context.ts'
+import { refuseOlderHosts } from '../hosts/refuse-older-hosts.ts'
 import { selectServices } from '../project/select-services.ts'
 import { findShellFolder } from '../project/shell-folder.ts'
 import { deployServices } from '../up/execute/deploy-services.ts'
@@ -75,7 +76,13 @@ export const runOneOff = async (
   const slug = randomBytes(32).toString('hex')
   const identity = { project: project.name, service, slug, name }
   const oneOff: OneOff = { ...identity, spec, tty, interactive, autoRemove, useAliases }
-  const target = await chooseTargetHost({ host, cluster }, oneOff, overridden.usesLocalPath)
+  const target = await chooseTargetHost(host, oneOff, overridden.usesLocalPath)
+  if (autoRemove && !options.detach)
+    refuseOlderHosts(
+      cluster.hosts.filter(({ id }) => id === target.id),
+      '1.1.0',
+      'run --rm',
+    )
   if (!target.isLocal && !err.hidesProgress) err.line(printable(`running on ${target.name}`))
   const placed = { ...oneOff, spec: withPathsOfHost(spec, target.id) }
   return runOnHost(target, placed, { host, detach: options.detach ?? false }, context)

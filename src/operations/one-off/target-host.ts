@@ -17,7 +17,6 @@ import type { ImageIdentity } from '../../spec/service/image-identity.ts'
 import { specCopies } from '../../spec/service/mounted-paths.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import type { OperationContext } from '../context.ts'
-import type { ClusterConnection } from '../images/cluster-images.ts'
 import type { OneOff } from './one-off-container.ts'
 
 /** The host on which a one-off container runs. */
@@ -36,16 +35,10 @@ const FETCH_POLL_MS = 1_000
 
 /** Asks the scheduler, which refuses if the host with the service's data is unreachable. */
 export const chooseTargetHost = async (
-  { host, cluster: { self, hosts } }: ClusterConnection,
+  host: HostClient,
   { project, service, spec }: Pick<OneOff, 'project' | 'service' | 'spec'>,
   usesLocalPath: boolean,
 ): Promise<TargetHost> => {
-  const local = hosts.find(({ id }) => id === self)
-  if (local && !local.capabilities) {
-    throw new CommandError('conflict', `the Serfnode on ${local.name} is too old for compose run`, {
-      hint: `update it with: serfnode upgrade ${local.name}`,
-    })
-  }
   const body = { service, spec, uses_local_path: usesLocalPath }
   const chosen = await host.post(`/v1/projects/${project}/place`, body)
   const { id, name, is_local: isLocal } = chosen

@@ -3,12 +3,10 @@ import { requireHost } from '../../connect/nodes/find-host.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
-import { SCHEDULES_CAPABILITY } from '../../spec/service/capabilities.ts'
 import type { JobHistoryView, JobRunView } from '../../views/policy-views.ts'
 import { jobName, runState } from '../../views/text/replica-labels.ts'
 import { currentProjectName, matchReplicas } from '../containers/replicas.ts'
 import type { OperationContext } from '../context.ts'
-import { requireOwnCapability } from '../hosts/check-capabilities.ts'
 import type { ProjectOptions } from './find-project.ts'
 
 export const SETUP_HINT = 'give a service x-serfnode.schedule, as docs/deploy/jobs.md shows'
@@ -18,11 +16,7 @@ export const findJobs = async (
   options: ProjectOptions,
   context: OperationContext,
 ) => {
-  const host = await requireOwnCapability(
-    await requireHost(context),
-    SCHEDULES_CAPABILITY,
-    'schedules',
-  )
+  const host = await requireHost(context)
   const all = (await host.get('/v1/jobs')).jobs.filter(
     ({ project }) => project === (options.projectName ?? project),
   )

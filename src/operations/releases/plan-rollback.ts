@@ -28,7 +28,7 @@ export const findBegunRollbacks = (services: readonly ServiceView[]): ServiceVie
     ? services.filter(({ rollback }) => rollback === 'running' || rollback === 'done')
     : []
 
-/** How a node names them among the settings that differ, an older one included. */
+/** How a node names variables, secrets and configs among the settings that differ. */
 const SECRET_SETTING = /^(\$|secret |file |configs or secrets$)/
 
 /** Without `to`, it returns to the previous stable version. Throws CommandError. */

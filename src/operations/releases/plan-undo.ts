@@ -4,6 +4,7 @@ import { CommandError } from '../../lib/command-error.ts'
 import type { DeployView, ReleaseView } from '../../views/release-view.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import { deployName, formatRelease, releaseName } from '../../views/text/release-id.ts'
+import { hasUnrecordedDeploy } from '../legacy/release-history.ts'
 
 /** Of one project, the newest first. */
 export type ProjectHistory = {
@@ -77,12 +78,10 @@ export const planUndo = (
   return { deploy: { ...deploy, name }, returns, back, kept }
 }
 
-/** Undefined if an older host has made a release since. */
+/** Undefined if the last one was not recorded. */
 const findLastDeploy = ({ deploys, releases }: ProjectHistory): DeployView | undefined => {
   const last = deploys.find((deploy) => !isOverruled(deploy, releases))
-  const isUnrecorded = ({ deploy, rollback_to, time = '' }: ReleaseView): boolean =>
-    deploy === undefined && rollback_to === undefined && time > (last?.time ?? '')
-  return releases.some(isUnrecorded) ? undefined : last
+  return hasUnrecordedDeploy(releases, last) ? undefined : last
 }
 
 /** A partition has ended, and the other side's changes have replaced all of its releases. */

@@ -27,7 +27,7 @@ export const requireRelease = (
       },
     )
   }
-  // A node of an older version shows the start of a version in its place.
+  // `ps` shows the start of the version for a release without a number.
   const ofVersion =
     name.length >= SHORT_VERSION_LENGTH && releases.find(({ version }) => version.startsWith(name))
   if (ofVersion) return ofVersion

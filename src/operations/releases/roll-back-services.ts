@@ -1,6 +1,8 @@
 import type { HostClient } from '../../connect/api/host-client.ts'
 import type { ProjectProgress } from '../../connect/api/routes.ts'
 import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
+import { ignoreMissingRoute } from '../../connect/legacy/missing-routes.ts'
+import { omitNewerFields } from '../../connect/legacy/request-fields.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { serviceKeyOf } from '../../lib/replica-key.ts'
 import { printable } from '../../lib/terminal/printable.ts'
@@ -14,14 +16,8 @@ import { findStopFailure, guardReleases } from '../project/guard-releases.ts'
 import { readServiceFailure, warnOfAbsentHosts } from '../project/outcome.ts'
 import { startScaling } from '../project/scale-project.ts'
 import { confirm } from '../streams/confirm.ts'
+import { describeCaller } from './deploy-source.ts'
 import { findBegunRollbacks, planRollback, type RollbackPlan } from './plan-rollback.ts'
-import {
-  describeCaller,
-  keepsReleases,
-  queuesRollbacks,
-  readReleases,
-  requireHistory,
-} from './read-releases.ts'
 import { assertFilesExist, listUnrestoredFiles } from './release-files.ts'
 import { assertImageExists } from './release-image.ts'
 
@@ -73,23 +69,23 @@ export const prepareRollbacks = async (
   context: Pick<OperationContext, 'env'>,
 ): Promise<PreparedRollback[]> => {
   const cluster = await host.hosts()
-  if (to !== undefined) requireHistory(cluster, 'keeps no history')
-  const history = keepsReleases(cluster) ? await readReleases(host) : undefined
-  const plans = services.map((service) => planRollback(service, history ?? [], to))
+  const history = await host
+    .get('/v1/releases')
+    .catch(to === undefined ? ignoreMissingRoute : undefined)
+  const plans = services.map((service) => planRollback(service, history?.releases ?? [], to))
   for (const release of plans.flatMap(({ target }) => target?.release ?? [])) {
     await assertImageExists(host, release)
     await assertFilesExist({ host, cluster }, release)
   }
   return plans.map((plan, index) => {
     const { service, target } = plan
-    // An older node refuses fields that it does not know.
-    const body = {
+    const body = omitNewerFields(cluster, {
       service: service.name,
       version: target?.version,
       ...(to !== undefined && { release: target?.release?.id }),
-      ...(history && describeCaller(context)),
-      ...(queuesRollbacks(cluster) && { queue: services.slice(index + 1).map(serviceKeyOf) }),
-    }
+      ...describeCaller(context),
+      queue: services.slice(index + 1).map(serviceKeyOf),
+    })
     return { ...plan, start: () => host.follow(`/v1/projects/${service.project}/rollback`, body) }
   })
 }

@@ -8,11 +8,12 @@ import { formatAge } from '../../spec/units.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import { formatCommit, formatRelease } from '../../views/text/release-id.ts'
 import type { OperationContext } from '../context.ts'
+import { requireDeploys } from '../legacy/release-history.ts'
 import { warnOfAbsentHosts } from '../project/outcome.ts'
 import { assertSameProject } from '../project/same-project.ts'
 import { confirm } from '../streams/confirm.ts'
+import { describeCaller } from './deploy-source.ts'
 import { planUndo, type UndoPlan } from './plan-undo.ts'
-import { describeCaller, keepsDeploys, requireHistory } from './read-releases.ts'
 import { assertFilesExist, listUnrestoredFiles } from './release-files.ts'
 import { assertImageExists } from './release-image.ts'
 import { formatImage } from './release-names.ts'
@@ -35,7 +36,7 @@ export const undoDeploy = async (
   context: OperationContext,
 ): Promise<ServiceView[]> => {
   const cluster = await host.hosts()
-  requireHistory(cluster, 'rolls back only services that you name', keepsDeploys)
+  requireDeploys(cluster)
   const services = (await host.services()).filter((each) => each.project === project)
   if (services.length === 0) throw new CommandError('not-found', `${project} is not deployed`)
   assertSameProject(

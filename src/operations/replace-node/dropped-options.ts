@@ -1,6 +1,7 @@
 import type { ContainerInspect } from '../../drivers/docker/client.ts'
 import { SHARED_DIR } from '../../runtime/volumes/owned-volumes.ts'
 import { normalizeMountPath } from '../../spec/container/mount-path.ts'
+import { parseBind } from '../../spec/container/parse-bind.ts'
 import type { Settings } from '../../spec/types.ts'
 import type { NodeRunSpec } from '../run-node/docker-run-line.ts'
 import { GOSSIP_PORT } from '../run-node/gossip-port.ts'
@@ -52,7 +53,7 @@ const droppedMounts = (
 ): string[] => {
   const targets = [
     SHARED_DIR,
-    ...volumes.map((volume) => volume.split(':')[1] ?? volume),
+    ...volumes.map((volume) => parseBind(volume).target),
     ...files.map(({ name }) => `/${name}`),
     ...(yaml === undefined ? [] : ['/serfnode.yml']),
   ].map(normalizeMountPath)

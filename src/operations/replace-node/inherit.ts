@@ -6,6 +6,7 @@ import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { findOwnedVolumes } from '../../runtime/volumes/owned-volumes.ts'
+import { parseBind } from '../../spec/container/parse-bind.ts'
 import type { Settings } from '../../spec/types.ts'
 import { requestToken } from '../deploy/cluster-token.ts'
 import type { NodeRunSpec } from '../run-node/docker-run-line.ts'
@@ -27,6 +28,10 @@ export const inheritName = <Spec extends Pick<NodeRunSpec, 'env'>>(
   return { ...node, env: [...node.env, `NODE_NAME=${name}`] }
 }
 
+/** Leaves out anonymous volumes, whose entry is only a target. */
+const listMountedTargets = ({ volumes }: Pick<NodeRunSpec, 'volumes'>): string[] =>
+  volumes.filter((volume) => volume.includes(':')).map((volume) => parseBind(volume).target)
+
 /** Where a node looks for its token by default. Only root can read it there. */
 export const TOKEN_FILE = 'run/secrets/serfnode_token'
 
@@ -41,8 +46,8 @@ export const inheritToken = async <Spec extends Pick<NodeRunSpec, 'files' | 'env
 ): Promise<Spec> => {
   const hasTokenFile = node.files?.some(({ name }) => name === TOKEN_FILE) ?? false
   // The file cannot be written if it or a parent directory is mounted.
-  const isMounted = node.volumes.some((volume) =>
-    `/${TOKEN_FILE}/`.startsWith(`${volume.split(':')[1]}/`),
+  const isMounted = listMountedTargets(node).some((target) =>
+    `/${TOKEN_FILE}/`.startsWith(`${target}/`),
   )
   const hasJoinVariable = node.env.some((entry) => /^(PEER|SERFNODE_TOKEN(_FILE)?)=/.test(entry))
   const isSameCluster = old?.boot?.cluster === settings.cluster
@@ -62,7 +67,7 @@ export const inheritAnonymousVolumes = <Spec extends Pick<NodeRunSpec, 'volumes'
   node: Spec,
   old: Pick<ContainerInspect, 'Mounts' | 'HostConfig' | 'Config'>,
 ): Spec => {
-  const mountedTargets = new Set(node.volumes.flatMap((volume) => volume.split(':')[1] ?? []))
+  const mountedTargets = new Set(listMountedTargets(node))
   const inherited = findOwnedVolumes(old).filter(({ target }) => !mountedTargets.has(target))
   if (inherited.length === 0) return node
   const inheritedTargets = new Set(inherited.map(({ target }) => target))

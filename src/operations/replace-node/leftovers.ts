@@ -1,7 +1,9 @@
 // The names of the containers say how far a replacement has come. Pure.
+
 import { backupSuffix, primaryContainerName } from '../../connect/nodes/nodes.ts'
 import type { ContainerSummary } from '../../drivers/docker/client.ts'
 import { LABEL } from '../../runtime/labels.ts'
+import { findLegacyUpgrade, isLegacyBackup } from '../legacy/replacement-names.ts'
 
 export const findNamed = (nodes: readonly ContainerSummary[], name: string) =>
   nodes.find((node) => primaryContainerName(node) === name)
@@ -14,22 +16,6 @@ export const findBackups = (nodes: readonly ContainerSummary[], name: string) =>
 
 export const isBackup = (node: ContainerSummary, name: string): boolean =>
   primaryContainerName(node) === `${name}${backupSuffix(node.Id)}`
-
-/** From a `deploy` before 1.3.0. A running node just happens to have such a name. */
-const isLegacyBackup = (node: ContainerSummary, name: string): boolean =>
-  primaryContainerName(node) === `${name}_before` &&
-  node.State !== 'running' &&
-  LABEL.deployed in node.Labels
-
-/** An `up` before 1.3.0 starts the successor as NAME_new, and may rename its predecessor NAME_old. */
-export const findLegacyUpgrade = (nodes: readonly ContainerSummary[], name: string) => {
-  const startedByUp = nodes.filter(({ Labels }) => LABEL.byUp in Labels)
-  const [named, old, successor] = ['', '_old', '_new'].map((suffix) =>
-    findNamed(startedByUp, `${name}${suffix}`),
-  )
-  const predecessors = old || successor ? [named, old].filter((node) => node !== undefined) : []
-  return { predecessors, successor }
-}
 
 /** `deploy` copies the token into a node before its start. Without it, the node founds a cluster. */
 export const findUnfinished = (nodes: readonly ContainerSummary[], name: string) =>

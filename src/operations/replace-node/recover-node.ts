@@ -1,4 +1,5 @@
 // Finishes or undoes the replacement of a node whose command was killed.
+
 import { runsServices } from '../../connect/nodes/find-host.ts'
 import { listNodes } from '../../connect/nodes/nodes.ts'
 import type { ContainerSummary } from '../../drivers/docker/client.ts'
@@ -7,24 +8,15 @@ import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
-import { pollUntil } from '../../lib/time.ts'
+import { adoptLegacyUpgrade } from '../legacy/adopt-upgrade.ts'
 import { waitUntilUp } from '../run-node/wait-until-up.ts'
 import { watchChildren } from '../run-node/watch-children.ts'
 import { withdrawAnnouncement } from './announce-replacement.ts'
-import { backUpNode, discardNode, restoreNode } from './backup-node.ts'
-import {
-  findBackups,
-  findLegacyUpgrade,
-  findNamed,
-  findUnfinished,
-  listLeftovers,
-} from './leftovers.ts'
+import { discardNode, restoreNode } from './backup-node.ts'
+import { findBackups, findNamed, findUnfinished, listLeftovers } from './leftovers.ts'
 import { withNodeLock } from './node-lock.ts'
 import type { NodeSession } from './session.ts'
 import { removeBackups, takeOver } from './take-over.ts'
-
-/** An `up` before 1.3.0 does not hold the lock. Its upgrade counts as interrupted after this time. */
-const LEGACY_UPGRADE_MS = 45_000
 
 /** Runs `action` while no other command changes the node `name`, and no change is half done. */
 export const withRecoveredNode = <T>(
@@ -103,23 +95,4 @@ const settle = async (id: string, session: NodeSession): Promise<void> => {
   if ((await waitUntilUp(docker, id, session)).type === 'up')
     await watchChildren(docker, id, { timeoutMs, stopOnFailure: true, progress, signal })
   signal.throwIfAborted()
-}
-
-/** Gives its containers the names that they would have today, and resolves to the nodes after that. */
-const adoptLegacyUpgrade = async (
-  listed: ContainerSummary[],
-  name: string,
-  { docker, signal }: NodeSession,
-): Promise<ContainerSummary[]> => {
-  let upgrade = findLegacyUpgrade(listed, name)
-  if (!upgrade.successor && upgrade.predecessors.length === 0) return listed
-  const hasEnded = async (): Promise<boolean> => {
-    upgrade = findLegacyUpgrade(await listNodes(docker), name)
-    return !upgrade.successor || Date.now() - upgrade.successor.Created * 1000 > LEGACY_UPGRADE_MS
-  }
-  await pollUntil(hasEnded, { timeoutMs: LEGACY_UPGRADE_MS, intervalMs: 500, signal })
-  signal.throwIfAborted()
-  for (const { Id } of upgrade.predecessors) await backUpNode(docker, Id, name)
-  if (upgrade.successor) await docker.renameContainer(upgrade.successor.Id, name)
-  return listNodes(docker)
 }

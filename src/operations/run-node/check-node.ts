@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises'
 import type { Docker, ImageInspect } from '../../drivers/docker/client.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { LABEL } from '../../runtime/labels.ts'
+import { parseBind } from '../../spec/container/parse-bind.ts'
 import type { LoadedSettings } from '../../spec/node-file/load-settings.ts'
 import type { NodeRunSpec } from './docker-run-line.ts'
 import { loadImageSettings } from './image-settings.ts'
@@ -37,10 +38,7 @@ export const checkNode = async (
   // The token file is mounted, so only the running node can read it.
   delete env['SERFNODE_TOKEN_FILE']
   const yaml = await readYaml(node.yaml)
-  const mounted = node.volumes.map((volume) => {
-    const [first = '', second] = volume.split(':')
-    return second ?? first
-  })
+  const mounted = node.volumes.map((volume) => parseBind(volume).target)
   return loadImageSettings(docker, { image: node.image, env, mounted, ...(yaml && { yaml }) })
 }
 

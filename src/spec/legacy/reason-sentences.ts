@@ -22,6 +22,3 @@ export const parseLegacyReason = (reason: string) =>
 /** Whether a host is unfit for lack of a capability that its node knows only as a constraint. */
 export const namesCapability = (unfit: string | undefined, capability: string): boolean =>
   unfit?.includes(capability) ?? false
-
-/** Whether the command in an older node has refused a flag. */
-export const isUnknownOption = (stderr: string): boolean => stderr.includes('unknown option')

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { describe, type TestContext, test } from 'node:test'
-import { CUSTODY_CAPABILITY } from '../../../src/spec/service/capabilities.ts'
 import { hostView } from '../../cli/stocked-host.ts'
+import { capabilitiesOf } from '../../support/host-versions.ts'
 import { stockShops } from '../shop-and-shop2.ts'
 
 const data = { name: 'shop_data', project: 'shop', service: 'db', host: 'h2', state: 'used' }
 const handover = { id: 'a', volumes: ['shop_data'], services: [], installed: true }
-const capabilities = [CUSTODY_CAPABILITY]
+const capabilities = capabilitiesOf('current')
 const inPlace = (host: string) => ({ from: host, kept: [{ host, name: 'shop_data' }] })
 
 const stockCluster = async (t: TestContext, placement: object = {}, h2: object = {}) => {

@@ -5,10 +5,10 @@ import { DockerError } from '../../../src/drivers/docker/errors.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
 import { forwarderContainer } from '../../../src/runtime/ports/forwarder-container.ts'
 import { createCopyVolume } from '../../../src/runtime/volumes/copies/copy-volumes.ts'
-import { SETTINGS_CAPABILITY } from '../../../src/spec/service/capabilities.ts'
 import { HOST_SETTING_NAMES } from '../../../src/spec/settings/host-settings.ts'
 import { createStockedHost, hostView, serviceView } from '../../cli/stocked-host.ts'
 import { PROJECT_LABEL } from '../../runtime/stocked-engine.ts'
+import { capabilitiesOf } from '../../support/host-versions.ts'
 import { SHOP_CONTAINERS, stockShops } from '../shop-and-shop2.ts'
 
 const ID = '20270115-020011-ab12'
@@ -262,11 +262,11 @@ describe('down on a host with a node', () => {
       Object.assign(placement, { hosts: [hostView('h1'), hostView('h2', { state: 'gone' })] }),
     'a shared value': ({ answers }) => Object.assign(answers, { '/v1/kv': { items: [{}] } }),
     'a setting': ({ answers, placement }) => {
-      placement['hosts'] = [hostView('h1', { capabilities: [SETTINGS_CAPABILITY] })]
+      placement['hosts'] = [hostView('h1', { capabilities: capabilitiesOf('current') })]
       answers['/v1/settings'] = { settings: { [HOST_SETTING_NAMES[0]!]: 'on' } }
     },
     'missing_variables=warn': ({ answers, placement }) => {
-      placement['hosts'] = [hostView('h1', { capabilities: [SETTINGS_CAPABILITY] })]
+      placement['hosts'] = [hostView('h1', { capabilities: capabilitiesOf('current') })]
       answers['/v1/settings'] = { settings: { missing_variables: 'warn' } }
     },
   }
@@ -283,7 +283,7 @@ describe('down on a host with a node', () => {
   test('removes that node once it has nothing, and leaves the data of services', async (t) => {
     const host = createStockedHost(t)
     await host.startNode({ [LABEL.byUp]: '1' })
-    host.placement['hosts'] = [hostView('h1', { capabilities: [SETTINGS_CAPABILITY] })]
+    host.placement['hosts'] = [hostView('h1', { capabilities: capabilitiesOf('current') })]
     host.answers['/v1/settings'] = { settings: { missing_variables: 'refuse' } }
     await host.leftover('of-db', 'shop/db/1')
     assert.match(await host.succeed('down -p shop'), /removed serfnode-host/)

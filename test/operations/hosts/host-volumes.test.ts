@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { describe, type TestContext, test } from 'node:test'
-import { CUSTODY_CAPABILITY, RECOVERY_CAPABILITY } from '../../../src/spec/service/capabilities.ts'
 import { createStockedHost, hostView } from '../../cli/stocked-host.ts'
+import { capabilitiesOf } from '../../support/host-versions.ts'
 
-const capabilities = [CUSTODY_CAPABILITY, RECOVERY_CAPABILITY]
+const capabilities = capabilitiesOf('current')
 const data = { name: 'shop_data', project: 'shop', service: 'db', host: 'h1', state: 'unused' }
 const transfer = { id: 'a', volumes: ['shop_data'], services: [], from: 'h1', to: 'h2' }
 const copy = { ...transfer, state: 'standby' }

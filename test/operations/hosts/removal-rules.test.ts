@@ -14,10 +14,9 @@ import {
 } from '../../../src/operations/hosts/lost/describe-removal.ts'
 import { findLostHost } from '../../../src/operations/hosts/lost/find-lost-host.ts'
 import { findWorsening, planRemoval } from '../../../src/operations/hosts/lost/plan-removal.ts'
-import { RECOVERY_CAPABILITY } from '../../../src/spec/service/capabilities.ts'
 import { UPGRADE_LABEL } from '../../../src/spec/versions/upgrade-grace.ts'
 import type { PlacementView } from '../../../src/views/placement-view.ts'
-import { hostWithout } from '../../cli/stocked-cluster.ts'
+import { olderHost } from '../../cli/stocked-cluster.ts'
 import {
   GONE,
   hinting,
@@ -85,8 +84,8 @@ describe('the plan of host rm', () => {
     const typeWith = (...hosts: object[]) =>
       planOf(afterLoss({ hosts }, { copies: [transfer()] }), false).effects[0]?.type
     const [h1, h2] = hostsWith(GONE, {})
-    assert.equal(typeWith(hostWithout('h1', RECOVERY_CAPABILITY, GONE), h2!), 'wait')
-    assert.equal(typeWith(h1!, hostWithout('h2', RECOVERY_CAPABILITY)), 'empty')
+    assert.equal(typeWith(olderHost('h1', '1.1.0', GONE), h2!), 'wait')
+    assert.equal(typeWith(h1!, olderHost('h2', '1.1.0')), 'empty')
   })
 
   test('names the owner of a copy whose project is down', () => {

@@ -8,9 +8,9 @@ import {
 } from '../../../src/operations/hosts/remove-host.ts'
 import { backUpNode } from '../../../src/operations/replace-node/backup-node.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
-import { REMOVAL_CAPABILITY } from '../../../src/spec/service/capabilities.ts'
 import { createStockedHost, hostView } from '../../cli/stocked-host.ts'
 import { createStockedEngine } from '../../runtime/stocked-engine.ts'
+import { capabilitiesOf } from '../../support/host-versions.ts'
 
 describe('the removal of a host', () => {
   const db = { project: 'shop', service: 'db', number: 1, host: 'h1' }
@@ -20,7 +20,7 @@ describe('the removal of a host', () => {
     await host.startNode()
     await host.replica('shop/db/1', { mounts: ['shop_data:/data'], Volumes: { '/logs': {} } })
     await host.run('unrelated')
-    const hosts = [hostView('h2'), hostView('h1', { capabilities: [REMOVAL_CAPABILITY] })]
+    const hosts = [hostView('h2'), hostView('h1', { capabilities: capabilitiesOf('current') })]
     Object.assign(host.placement, { hosts }, placement)
     return { ...host, remove: () => drainAndRemoveHost(host.docker, host.context()) }
   }

@@ -14,12 +14,7 @@ import {
 import { LABEL } from '../../../src/runtime/labels.ts'
 import { markHostRemoval } from '../../../src/runtime/volumes/removal-marker.ts'
 import { INGRESS_PROJECT } from '../../../src/spec/ingress/system-project.ts'
-import {
-  RECOVERY_CAPABILITY,
-  REMOVAL_CAPABILITY,
-  SETTINGS_CAPABILITY,
-} from '../../../src/spec/service/capabilities.ts'
-import { createStockedCluster, currentHost, hostWithout } from '../../cli/stocked-cluster.ts'
+import { createStockedCluster, currentHost, olderHost } from '../../cli/stocked-cluster.ts'
 import { installFakeSsh } from './fake-ssh.ts'
 import {
   GONE,
@@ -94,10 +89,10 @@ describe('host rm', () => {
 
   test('warns that a host rejoins only if a remaining one is too old', async (t) => {
     const { succeed, view } = await openLoss(t)
-    const lost = hostWithout('h3', REMOVAL_CAPABILITY, LEFT)
+    const lost = olderHost('h3', '1.0.0', LEFT)
     Object.assign(view, { hosts: [...hostsWith({}, {}), lost], volumes: [], custody: undefined })
     assert.match(await succeed('host rm h3 --yes'), /its data\nremoved host h3\n$/)
-    view['hosts'] = [currentHost('h1'), hostWithout('h2', REMOVAL_CAPABILITY), lost]
+    view['hosts'] = [currentHost('h1'), olderHost('h2', '1.0.0'), lost]
     assert.match(await succeed('host rm h3 --yes'), /rejoins .* an older Serfnode runs on h2\n/)
   })
 
@@ -116,7 +111,7 @@ describe('host rm', () => {
     assert.equal(await check(majority, h2), 'refused')
     assert.equal(await check('unfit-host', currentHost('h2', LEFT)), 'refused')
     assert.equal(await check(majority, currentHost('h2', LEFT)), 'promote')
-    assert.equal(await check(half, hostWithout('h2', RECOVERY_CAPABILITY)), 'refused')
+    assert.equal(await check(half, olderHost('h2', '1.1.0')), 'refused')
     await assert.rejects(checkRemoval(local, currentHost('h9') as never, true), /has removed h9/)
   })
 })
@@ -225,7 +220,8 @@ describe('the node of a host without an app', () => {
     const kinds = async () => (await list())?.map((each) => each.split(' (')[0]).join(', ')
     const own = 'shared values, converted volume shop_data, unfinished conversion'
     assert.equal(await kinds(), `${own}, certificates, settings`)
-    view['hosts'] = [hostWithout('h1', SETTINGS_CAPABILITY)]
+    view['hosts'] = [olderHost('h1', '1.0.0')]
+    routes['/v1/settings'] = () => Promise.reject(Object.assign(new Error(), { code: 'no-route' }))
     assert.equal(await kinds(), own)
   })
 })

@@ -13,6 +13,7 @@ import {
 import type { InstalledHost } from '../../../src/operations/upgrade/survey-hosts.ts'
 import { SWARM_TASK_LABEL } from '../../../src/runtime/swarm-task.ts'
 import type { HostView } from '../../../src/views/placement-view.ts'
+import { capabilitiesOf } from '../../support/host-versions.ts'
 import { imageOf, nodeOf } from './fixtures.ts'
 
 const TARGET = { version: '1.9.0' }
@@ -83,7 +84,7 @@ describe('the plan of an upgrade', () => {
 test('up names the hosts of an older version, and the command', () => {
   const hosts = [
     { name: 'h1', version: VERSION },
-    { name: 'h2', capabilities: ['upgrade'] },
+    { name: 'h2', capabilities: capabilitiesOf('current') },
     { name: 'h3', left: true },
     { name: 'h4' },
     { name: 'h5', version: '1.0.1' },

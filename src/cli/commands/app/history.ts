@@ -3,7 +3,6 @@ import { CommandError } from '../../../lib/command-error.ts'
 import { toServiceKey } from '../../../lib/replica-key.ts'
 import { currentProjectName, matchReplicas } from '../../../operations/containers/replicas.ts'
 import type { ProjectOptions } from '../../../operations/project/find-project.ts'
-import { requireHistory } from '../../../operations/releases/read-releases.ts'
 import { INGRESS_PROJECT } from '../../../spec/ingress/system-project.ts'
 import { argument, defineCommand, jsonOption, option } from '../../command.ts'
 import { projectOptions } from '../../options/project.ts'
@@ -26,7 +25,6 @@ export const history = defineCommand<HistoryCommandOptions>({
   run: async ({ service, deploys: onlyDeploys, json, ...options }, context) => {
     const { out, err } = context
     const host = await requireHost(context)
-    requireHistory(await host.hosts(), 'keeps no history')
     const project = await currentProjectName(options, context)
     const scope = service === undefined ? project : options.projectName
     const history = await host.get('/v1/releases', {})

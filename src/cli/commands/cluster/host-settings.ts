@@ -97,7 +97,7 @@ const describeSetting = (name: string, { settings, ingress }: SettingsView): str
 }
 
 const describeDefault = (name: string): string => {
-  if (name === MISSING_VARIABLES) return 'warn (as before 1.10)'
+  if (name === MISSING_VARIABLES) return 'warn (not set)'
   if (isIngressSetting(name)) return `${INGRESS_SYNTAX[name].defaultText} (default)`
   const setting = settingList.find((each) => each.name === name)
   return `${setting?.defaultText ?? setting?.default} (default)`

@@ -1,7 +1,5 @@
 import type { HostClient } from '../../../connect/api/host-client.ts'
-import { hasApiCode } from '../../../connect/api/node-error.ts'
 import { requireHost } from '../../../connect/nodes/find-host.ts'
-import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import type { Screen } from '../../../lib/terminal/screen.ts'
 import { findMoves, printMoves } from '../../../operations/hosts/follow-moves.ts'
@@ -12,12 +10,7 @@ import { defineCommand, jsonOption, listOption } from '../../command.ts'
 type WhatIfCommandOptions = { kill?: string[]; json?: boolean }
 
 const printRisks = async (host: HostClient, json: boolean | undefined, out: Screen) => {
-  const { hosts, risks } = await host.get('/v1/risks').catch((error: unknown) => {
-    if (!hasApiCode(error, 'no-route')) throw error
-    throw new CommandError('failed', 'the node of this host is too old to list what would stop', {
-      hint: 'update it with: serfnode upgrade; or name a host with --kill',
-    })
-  })
+  const { hosts, risks } = await host.get('/v1/risks')
   if (json) {
     const described = risks.map((risk) => {
       const { reason, advice } = describeRisks([risk])

@@ -3,20 +3,15 @@ import { requireHost } from '../../../connect/nodes/find-host.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import type { Screen } from '../../../lib/terminal/screen.ts'
-import { requireOwnCapability } from '../../../operations/hosts/check-capabilities.ts'
-import { ALERTS_CAPABILITY } from '../../../spec/service/capabilities.ts'
 import { formatAge } from '../../../spec/units.ts'
 import { listStepLines } from '../../../views/diagnosis/steps.ts'
-import { type CommandContext, defineCommand, jsonOption } from '../../command.ts'
+import { defineCommand, jsonOption } from '../../command.ts'
 import { formatProblemLine } from '../../output/problems.ts'
 
 type AlertsView = ApiBody<'Alerts'>
 
 const SETUP_HINT =
   'add x-serfnode.alerts to a Compose file, as docs/operate/alerts.md shows, and run: serfnode up'
-
-const connect = async (context: CommandContext) =>
-  requireOwnCapability(await requireHost(context), ALERTS_CAPABILITY, 'alerts')
 
 const describeAlert = (alert: AlertsView['alerts'][number], out: Screen): string[] => {
   const { state, title, detail, symptoms, sent } = alert
@@ -46,7 +41,7 @@ export const alertsLs = defineCommand<{ json?: boolean }>({
   runsIn: 'anywhere',
   run: async ({ json }, context) => {
     const { out, err } = context
-    const { alerts, receivers } = await (await connect(context)).get('/v1/alerts')
+    const { alerts, receivers } = await (await requireHost(context)).get('/v1/alerts')
     if (json) {
       out.line(JSON.stringify({ alerts, receivers }, null, 2))
       return 0
@@ -71,7 +66,7 @@ export const alertsTest = defineCommand<{ json?: boolean }>({
   examples: [['serfnode alerts test', 'check the URLs after serfnode up']],
   runsIn: 'anywhere',
   run: async ({ json }, context) => {
-    const { receivers } = await (await connect(context)).post('/v1/alerts/test')
+    const { receivers } = await (await requireHost(context)).post('/v1/alerts/test')
     if (receivers.length === 0)
       throw new CommandError('not-found', 'no project has a receiver of alerts', {
         hint: SETUP_HINT,

@@ -1,18 +1,15 @@
 import { requireHost } from '../../../connect/nodes/find-host.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
-import { requireOwnCapability } from '../../../operations/hosts/check-capabilities.ts'
-import { INGRESS_CAPABILITY } from '../../../spec/service/capabilities.ts'
+import { assertKnownToNode } from '../../../operations/legacy/host-settings.ts'
 import type { IngressView } from '../../../views/ingress-view.ts'
 import { type CommandContext, defineCommand, jsonOption } from '../../command.ts'
 import { renderUrls } from '../../output/url-table.ts'
 
 const readIngress = async (context: CommandContext): Promise<IngressView> => {
-  const host = await requireHost(context)
-  const { ingress } = await host.hosts()
-  // An older node omits the field even if the cluster has routes.
-  if (!ingress) await requireOwnCapability(host, INGRESS_CAPABILITY, 'ingress')
-  return ingress ?? { urls: [], proxies: [] }
+  const placement = await (await requireHost(context)).hosts()
+  if (!placement.ingress) assertKnownToNode(placement, ['ingress'])
+  return placement.ingress ?? { urls: [], proxies: [] }
 }
 
 export const ingressLs = defineCommand<{ json?: boolean }>({

@@ -3,6 +3,7 @@
 
 import type { HostClient } from '../../../connect/api/host-client.ts'
 import { describeUnreachable, isHostReachable } from '../../../connect/engine/host-engines.ts'
+import { ignoreMissingRoute } from '../../../connect/legacy/missing-routes.ts'
 import { requireHostNode } from '../../../connect/nodes/find-host.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { isAddress, isPrivateIpv4 } from '../../../lib/ip.ts'
@@ -11,11 +12,9 @@ import { printable } from '../../../lib/terminal/printable.ts'
 import { createProgress } from '../../../lib/terminal/progress.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
 import { describeHostNetwork } from '../../../network/advertise/host-address/helper.ts'
-import { ADDRESS_CAPABILITY, INGRESS_CAPABILITY } from '../../../spec/service/capabilities.ts'
 import type { OperationContext } from '../../context.ts'
+import { assertChoosesAddresses, explainUntriable } from '../../legacy/host-address.ts'
 import { GOSSIP_PORT } from '../../run-node/gossip-port.ts'
-import { hasCapability } from '../check-capabilities.ts'
-import { describeUpdates } from '../refuse-older-hosts.ts'
 import { awaitAddress, findSerfIp, saveAddressChoice } from './apply-address.ts'
 import { type AddressCandidate, toCandidate, toChoice, toTrialChoice } from './candidates.ts'
 import {
@@ -69,12 +68,11 @@ export const changeHostAddress = async (
 ): Promise<string> => {
   const hosts = await listAddressedHosts(client)
   const host = findNamedHost(hosts, name)
-  assertChangeable(host, wanted)
-  // It would pass for 1:1 NAT, for as long as this host holds it.
-  if (hosts.some((each) => each.isSelf && hasCapability(each, INGRESS_CAPABILITY))) {
-    const { settings } = await client.get('/v1/settings')
-    if (wanted === settings['floating_address']) throw floatingAddressError(wanted)
-  }
+  assertReachable(host, wanted)
+  assertChoosesAddresses(host)
+  const shared = await client.get('/v1/settings').catch(ignoreMissingRoute)
+  // The floating address would pass for 1:1 NAT, for as long as this host holds it.
+  if (wanted === shared?.settings['floating_address']) throw floatingAddressError(wanted)
   const others = hosts.filter((other) => other !== host && isHostReachable(other))
   const docker = engineOf(client, host)
   const node = await requireHostNode(docker, host.name)
@@ -126,8 +124,8 @@ const findObjection = async (
 ): Promise<string | undefined> => {
   const { address, local, port } = candidate
   if (others.length === 0) return local === address ? undefined : `no other host can try ${address}`
-  const old = others.find((other) => !hasCapability(other, ADDRESS_CAPABILITY))
-  if (old) return `the Serfnode on ${old.name} is too old to try ${address}`
+  const obstacle = explainUntriable(others, address)
+  if (obstacle) return obstacle
   const dialers = await Promise.all(others.map((other) => openHostMachine(client, other, scope)))
   const { failed, untried } = await tryCandidate(machine, candidate, dialers)
   if (failed.length > 0) return `${failed.join(', ')} cannot connect to ${address}:${port}`
@@ -140,18 +138,13 @@ const describeExposed = ({ name }: AddressedHost): string =>
 const describeAbsent = (host: AddressedHost): string =>
   `${host.name} ${describeUnreachable(host)}, so it has not tried this; if its own address changes too, connect it again with: serfnode host add ITS_ADDRESS`
 
-const assertChangeable = (host: AddressedHost, address: string): void => {
+const assertReachable = (host: AddressedHost, address: string): void => {
+  if (isHostReachable(host)) return
   const { name } = host
-  if (!isHostReachable(host)) {
-    throw new CommandError('failed', printable(`${name} ${describeUnreachable(host)}`), {
-      hint: printable(
-        `ask its own engine: serfnode -H ssh://USER@HOST host address ${name} ${address}`,
-      ),
-    })
-  }
-  if (hasCapability(host, ADDRESS_CAPABILITY)) return
-  throw new CommandError('conflict', printable(`the Serfnode on ${name} is too old for this`), {
-    hint: describeUpdates([host]),
+  throw new CommandError('failed', printable(`${name} ${describeUnreachable(host)}`), {
+    hint: printable(
+      `ask its own engine: serfnode -H ssh://USER@HOST host address ${name} ${address}`,
+    ),
   })
 }
 

@@ -8,8 +8,7 @@ import { readNodeFile } from '../../../connect/nodes/nodes.ts'
 import type { Docker } from '../../../drivers/docker/client.ts'
 import { judgeBinding } from '../../../network/advertise/cluster-listeners.ts'
 import { hasClusterBind } from '../../../network/advertise/host-address/address-files.ts'
-import { ADDRESS_CAPABILITY } from '../../../spec/service/capabilities.ts'
-import { hasCapability } from '../check-capabilities.ts'
+import { choosesAddresses } from '../../legacy/host-address.ts'
 import {
   type AddressedHost,
   engineOf,
@@ -34,7 +33,7 @@ export const watchDefaultBinding = (client: HostClient): (() => Promise<string[]
     if (await isSettled(docker, host).catch(() => false)) settled.add(host.id)
   }
   const isOpen = (host: AddressedHost): boolean =>
-    !settled.has(host.id) && isHostReachable(host) && hasCapability(host, ADDRESS_CAPABILITY)
+    !settled.has(host.id) && isHostReachable(host) && choosesAddresses(host)
   return async () => {
     const hosts = await listAddressedHosts(client)
     await Promise.all(hosts.filter(isOpen).map(check))

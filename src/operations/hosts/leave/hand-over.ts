@@ -1,17 +1,15 @@
 import type { HostClient } from '../../../connect/api/host-client.ts'
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
+import { acceptsField } from '../../../connect/legacy/request-fields.ts'
 import { CommandError } from '../../../lib/command-error.ts'
-import { REMOVAL_CAPABILITY } from '../../../spec/service/capabilities.ts'
 import { isUnderWay, nameOfHost } from '../../../views/diagnosis/custody-notes.ts'
 import type { PlacementView, ReplicaView } from '../../../views/placement-view.ts'
 import { replicaName } from '../../../views/text/replica-labels.ts'
 import type { StreamingContext } from '../../context.ts'
 import { takeLastCopies } from '../../volumes/copy-now.ts'
 import { followTransfer } from '../../volumes/follow-transfer.ts'
-import { findHostView } from '../../volumes/host-access.ts'
 import { moveService } from '../../volumes/move-service.ts'
 import { serviceOf } from '../bound-to-host.ts'
-import { hasCapability } from '../check-capabilities.ts'
 import { findMoves, followMoves, hostPath, printMoves } from '../follow-moves.ts'
 import { type LeavePlan, listRemaining } from './plan-leave.ts'
 
@@ -23,7 +21,8 @@ export const handOver = async (
   context: StreamingContext,
 ): Promise<void> => {
   const { self } = before
-  const [name, serfnode] = [nameOfHost(before, self), commandPrefix(context)]
+  const name = nameOfHost(before, self)
+  const serfnode = commandPrefix(context)
   const refuse = (service: string, cause?: unknown): CommandError =>
     new CommandError(
       'conflict',
@@ -58,9 +57,7 @@ export const handOver = async (
     ({ from, services }) => from === self && services.some((service) => stopping.includes(service)),
     context,
   )
-  // An older node refuses the request.
-  if (hasCapability(findHostView(before, self), REMOVAL_CAPABILITY))
-    await local.post(hostPath(self), { leaving: true })
+  if (acceptsField(before, 'leaving')) await local.post(hostPath(self), { leaving: true })
 }
 
 /** The drain leaves these services with their data, but they move next. */

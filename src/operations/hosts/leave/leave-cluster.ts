@@ -36,7 +36,7 @@ export type Departure = {
   forgotten?: string | undefined
 }
 
-/** `isNamed`: the user has named the host, which no script for a release before 1.7.0 does. */
+/** `isNamed`: the user has named the host. Scripts that run a plain `leave` expect no question. */
 export type LeaveOptions = { consent: Consent; isNamed?: boolean }
 
 /** Uninstalls the host on this engine. Undefined if it has nothing of a host. */

@@ -6,8 +6,9 @@ import { CommandError } from '../../../lib/command-error.ts'
 import { pollUntil } from '../../../lib/time.ts'
 import { isHostReporting } from '../../../views/diagnosis/replica-diagnosis.ts'
 import type { HostView, PlacementView } from '../../../views/placement-view.ts'
+import { waitsForCopies } from '../../legacy/host-removal.ts'
 import { type CheckedPromotion, checkPromotion } from '../../volumes/promote-copy.ts'
-import { planRemoval, type RemovalEffect, waitsForCopies } from './plan-removal.ts'
+import { planRemoval, type RemovalEffect } from './plan-removal.ts'
 
 export type RemovalPlan = {
   placement: PlacementView

@@ -1,19 +1,19 @@
 // `host rm`. The removal comes last, because it cannot be undone and lets services start empty. Until
 // then the host's record says what is left to do, so a killed command can be repeated.
+
 import type { HostClient } from '../../../connect/api/host-client.ts'
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { SerfnodeError } from '../../../lib/errors.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
-import { REMOVAL_CAPABILITY } from '../../../spec/service/capabilities.ts'
 import { describeHandover, listVolumes } from '../../../views/diagnosis/custody-notes.ts'
 import type { PlacementView } from '../../../views/placement-view.ts'
 import { refreshCluster } from '../../clusters/remember-cluster.ts'
 import type { StreamingContext } from '../../context.ts'
+import { warnOfRejoin } from '../../legacy/host-removal.ts'
 import { openVolumeCluster } from '../../volumes/host-access.ts'
 import { type CheckedPromotion, startPromotions } from '../../volumes/promote-copy.ts'
-import { hasCapability } from '../check-capabilities.ts'
 import { describeHostData } from '../describe-host-data.ts'
 import { followMoves, hostPath, printMoves } from '../follow-moves.ts'
 import { reportRisks } from '../report-risks.ts'
@@ -150,14 +150,7 @@ const reportRemoval = async (
   const data = describeHostData(placement, lost.id).join(', ')
   if (data) err.line(printable(`gone with ${name}: ${data}`))
   err.line(printable(`removed host ${name}`))
-  const outdated = placement.hosts
-    .flatMap((host) => (host === lost || hasCapability(host, REMOVAL_CAPABILITY) ? [] : host.name))
-    .join(', ')
-  if (outdated)
-    warn(
-      err,
-      printable(`${name} rejoins if it comes back, because an older Serfnode runs on ${outdated}`),
-    )
+  warnOfRejoin({ placement, lost }, name, err)
   if (!lost.left)
     err.line(
       `it still has the secret of the cluster; if you no longer trust it: ${wording.serfnode} keys replace-secret`,

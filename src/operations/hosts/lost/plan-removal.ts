@@ -1,11 +1,12 @@
 // What the removal of a lost host means for all projects. Pure.
+
 import { pickUserLabels } from '../../../connect/clusters/cluster-labels.ts'
-import { CUSTODY_CAPABILITY, RECOVERY_CAPABILITY } from '../../../spec/service/capabilities.ts'
 import type { CopyView, HandoverView } from '../../../views/custody-view.ts'
 import { findNewestCopy, listCopies } from '../../../views/diagnosis/copy-notes.ts'
 import { isHostReporting } from '../../../views/diagnosis/replica-diagnosis.ts'
 import type { HostView, PlacementView } from '../../../views/placement-view.ts'
 import type { VolumeView } from '../../../views/volume-view.ts'
+import { listServicesWithUnknownData, waitsForCopies } from '../../legacy/host-removal.ts'
 import { listCurrentVolumes } from '../../volumes/current-volumes.ts'
 import {
   type ClusterFacts,
@@ -15,7 +16,6 @@ import {
   listStoppedServices,
   serviceOf,
 } from '../bound-to-host.ts'
-import { hasCapability } from '../check-capabilities.ts'
 
 /** `data` has the names of volumes, or the path of a folder. */
 export type RemovalEffect = { services: readonly string[]; data: readonly string[] } & (
@@ -45,7 +45,9 @@ export const planRemoval = (
     ...listVolumesOf(placement, lost)
       .filter(({ name }) => !isKept(name))
       .map((volume) => planLoss(volume, placement)),
-    ...listUnrecorded(placement, lost),
+    ...listServicesWithUnknownData(placement, lost).map(
+      (service): RemovalEffect => ({ type: 'empty', services: [service], data: [] }),
+    ),
     ...listDataFolders(services, lost.id).map(
       ({ path, service }): RemovalEffect => ({
         type: 'lose-folder',
@@ -60,10 +62,6 @@ export const planRemoval = (
     ...listLostStandbys(placement, lost),
   ]
 }
-
-/** After the removal, an older host would start a service empty beside its copy. */
-export const waitsForCopies = ({ hosts }: PlacementView, lost: HostView): boolean =>
-  hosts.every((host) => host.id === lost.id || hasCapability(host, RECOVERY_CAPABILITY))
 
 /** The former host still has the data, which counts again once the lost one is removed. */
 const listUnfinishedArrivals = (
@@ -110,17 +108,6 @@ const planLoss = (volume: VolumeView, placement: PlacementView): RemovalEffect =
   const service = serviceOf(volume)
   const isNeeded = volume.state !== 'unused' && !isGlobalService(placement, service)
   return { type: isNeeded ? 'empty' : 'lose-volume', services: [service], data: [volume.name] }
-}
-
-/** A host of an early release has not reported its volumes, so any replica that it holds may have some. */
-const listUnrecorded = (
-  { replicas, volumes = [] }: PlacementView,
-  lost: HostView,
-): RemovalEffect[] => {
-  if (hasCapability(lost, CUSTODY_CAPABILITY) || volumes.some(({ host }) => host === lost.id))
-    return []
-  const held = replicas.filter(({ host, only }) => host === lost.id && !only).map(serviceOf)
-  return [...new Set(held)].map((service) => ({ type: 'empty', services: [service], data: [] }))
 }
 
 const listPinned = (placement: PlacementView, { id }: HostView): RemovalEffect[] => {

@@ -1,4 +1,5 @@
 // The container that replaces a host's node: the same one, however it was made, with another image. Pure.
+
 import type { ContainerCreate, ContainerInspect } from '../../../drivers/docker/client.ts'
 import {
   type EndpointOptions,
@@ -7,6 +8,7 @@ import {
 import { LABEL } from '../../../runtime/labels.ts'
 import { REPLICA_NETWORK } from '../../../runtime/replicas/replica-network.ts'
 import { findOwnedVolumes } from '../../../runtime/volumes/owned-volumes.ts'
+import { parseBind } from '../../../spec/container/parse-bind.ts'
 import { SERFNODE_IMAGE } from '../../base-image/base-image.ts'
 
 type Succession = {
@@ -48,7 +50,7 @@ export const successorConfig = (old: ContainerInspect, succession: Succession): 
     HostConfig: {
       ...old.HostConfig,
       Binds: [
-        ...(Binds ?? []).filter((bind) => !isInherited(bind.split(':')[1])),
+        ...(Binds ?? []).filter((bind) => !isInherited(parseBind(bind).target)),
         ...volumes.map(({ name, target }) => `${name}:${target}`),
       ],
       Mounts: Mounts.filter(({ Target }) => !isInherited(Target)),
