@@ -42,7 +42,8 @@ const BUDGETS = {
     inspectContainer: 1,
     inspectImage: 2,
     listNetworks: 1,
-    api: 4,
+    // One is the preview for the plan that it prints.
+    api: 5,
   },
   'compose exec web true': { execStream: 1, listContainers: 2, api: 0 },
   'exec web true': { execStream: 1, listContainers: 2, api: 0 },
@@ -57,10 +58,11 @@ const countRequests = async (t: TestContext, line: string) => {
       'com.docker.compose.project': 'shop',
     })
   Object.assign(host.placement, {
-    hosts: [hostView('h1', { capabilities: capabilitiesOf('1.1.0') })],
+    hosts: [hostView('h1', { capabilities: capabilitiesOf('current') })],
     replicas: SERVICES.map((service) => ({ project: 'shop', service, number: 1, host: 'h1' })),
   })
   host.answers['/v1/images/resolve'] = { images: [], architectures: ['amd64'] }
+  host.answers['/v1/projects/shop/preview'] = { services: [], volumes: [] }
   const engine = {
     ...host.docker,
     inspectImage: async () => IMAGE,

@@ -103,7 +103,6 @@ const serviceLines = (report: NodeReport): ReportLine[] => {
   const { service_ip, service_port, serf_ip, serf_port, hidden, ports = {} } = report
   const { reach, relay, peer_port } = report
   const port = service_port === undefined || service_port === '0' ? '' : `:${service_port}`
-  // A node of an older version does not report its address.
   if (serf_ip === undefined) return []
   const address = `${serf_ip}:${serf_port}`
   const channel = peer_port === undefined ? '' : `; peer channel at port ${peer_port}`

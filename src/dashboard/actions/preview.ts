@@ -3,11 +3,12 @@
 import { toServiceKey } from '../../lib/replica-key.ts'
 import type { PlacementView, ReplicaView } from '../../views/placement-view.ts'
 import { formatRelease } from '../../views/text/release-id.ts'
+import { replicaName } from '../../views/text/replica-labels.ts'
 import { hostToQuery } from '../cluster-data.ts'
 import type { ClusterMonitor } from '../collect/monitor.ts'
 import { connectMember, DashboardError } from '../link.ts'
 import { byOwnProblem, createImpactFinder } from '../model/impact.ts'
-import { replicaId, replicaName } from '../model/services.ts'
+import { replicaId } from '../model/services.ts'
 import type { DashboardAction, DashboardItem } from '../protocol.ts'
 
 /** One sentence for each replica that differs between two placements. */

@@ -13,6 +13,7 @@ import type { VersionView } from '../../views/replica-details.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import { hostState } from '../../views/text/machines.ts'
 import { formatRelease, releaseId } from '../../views/text/release-id.ts'
+import { replicaName } from '../../views/text/replica-labels.ts'
 import { machineAddress } from '../cluster-data.ts'
 import type { DashboardItem, PortLink } from '../protocol.ts'
 import { custodyFacts, findStandby } from './custody.ts'
@@ -35,9 +36,6 @@ export const isUnreachable = (host: HostView): boolean => hostDisplayState(host)
 
 export const replicaId = ({ project, service, number, only }: ReplicaView): string =>
   `replica/${project}/${service}/${number}${only ? `/${only}` : ''}`
-
-export const replicaName = ({ project, service, number }: ReplicaView): string =>
-  `${project}/${service}.${number}`
 
 /** The items of Compose services and their replicas. */
 export const serviceItems = (context: ModelContext): DashboardItem[] => {

@@ -150,7 +150,7 @@ const isRelayed = async (
 ): Promise<boolean> => {
   const gossip = old?.Config.Env.map((entry) => /^SERF_PORT=(\d+)$/.exec(entry)?.[1]).find(Boolean)
   if (!old?.HostConfig.PortBindings?.[`${gossip ?? GOSSIP_PORT}/udp`]) return true
-  // A node of an earlier release has no shared settings.
+  // A node that cannot tell the shared settings counts as having none.
   const shared = await localHost?.get('/v1/settings').catch(() => undefined)
   return (
     shared?.settings.cluster_bind === 'address' || env.includes('SERFNODE_CLUSTER_BIND=address')

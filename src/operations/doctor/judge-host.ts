@@ -110,7 +110,8 @@ export const judgeClock = ({ host, engine }: Observation, all: readonly Observat
   const [reference = own] = sorted
     .slice(Math.ceil(sorted.length / 2) - 1, Math.floor(sorted.length / 2) + 1)
     .sort((a, b) => Math.abs(a.min + a.max) - Math.abs(b.min + b.max))
-  const [aheadMs, behindMs] = [own.min - reference.max, reference.min - own.max]
+  const aheadMs = own.min - reference.max
+  const behindMs = reference.min - own.max
   if (Math.max(aheadMs, behindMs) <= MAX_SKEW_MS) return ok('it agrees with the other hosts')
   const seconds = Math.round(Math.max(aheadMs, behindMs) / 1000)
   return warning(

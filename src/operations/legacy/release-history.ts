@@ -8,12 +8,9 @@ import type { DeployView, ReleaseView } from '../../views/release-view.ts'
 
 type Cluster = Pick<PlacementView, 'self' | 'hosts'>
 
-/** Whether the node that answers keeps a history, and can preview an `up`. */
-export const keepsReleases = (cluster: Cluster): boolean => isOwnNodeAtLeast(cluster, '1.1.0')
-
 /** Throws CommandError `conflict`. `lack` is what the node does not do: `cannot do a dry run`. */
 export const requireHistory = (cluster: Cluster, lack: string): void => {
-  if (!keepsReleases(cluster)) throw refusal(lack)
+  if (!isOwnNodeAtLeast(cluster, '1.1.0')) throw refusal(lack)
 }
 
 /** Throws CommandError `conflict`. */

@@ -82,7 +82,6 @@ const cases: [string, (serf: SerfConnection) => unknown, unknown][] = [
           filterNodes: ['a'],
           filterTags: { role: '^web$' },
           timeoutMs: 15_000,
-          relayFactor: 255,
           requestAck: true,
         }),
       ),
@@ -90,7 +89,7 @@ const cases: [string, (serf: SerfConnection) => unknown, unknown][] = [
       FilterNodes: ['a'],
       FilterTags: { role: '^web$' },
       RequestAck: true,
-      RelayFactor: 255,
+      RelayFactor: 0,
       Timeout: 15_000_000_000,
       Name: 'q',
       Payload: payload,
@@ -138,7 +137,6 @@ describe('a request', () => {
   test('that would make Serf hang up is refused before it is sent', async () => {
     const sent = await recordRequests(async (serf) => {
       const refused = { code: 'refused', name: 'SerfError' }
-      assert.throws(() => serf.query({ name: 'q', relayFactor: 256 }), refused)
       assert.throws(() => serf.query({ name: 'q', timeoutMs: Number.NaN }), refused)
       assert.throws(() => serf.query({ name: 'q', timeoutMs: -1 }), refused)
       await assert.rejects(serf.respond(1.5, ''), SerfError)

@@ -35,8 +35,9 @@ describe('a replica on a host of 1.0.0', () => {
   for (const line of ['compose stop', 'compose kill'])
     test(`is stopped through the engine by "${line}", which the host takes for no crash`, async (t) => {
       const host = await openHost(t, '1.0.0', { state: 'running' })
+      Object.assign(host.docker, { killContainer: () => assert.fail('it would be restarted') })
       assert.deepEqual(await host.stops(line), ['shop-web-1'])
-      assert.deepEqual([host.posts, host.killed], [[], []])
+      assert.deepEqual(host.posts, [])
     })
 })
 

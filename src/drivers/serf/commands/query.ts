@@ -22,8 +22,6 @@ export type QueryRequest = {
   filterTags?: Record<string, string>
   /** How long responses are accepted. By default Serf derives it from the cluster size. */
   timeoutMs?: number
-  /** How many other members relay each response, 0 to 255. */
-  relayFactor?: number
   /** Ask each member to acknowledge the query. */
   requestAck?: boolean
 }
@@ -52,7 +50,7 @@ export const query: SerfStreamCommand<QueryRequest, QueryRecord> = {
     FilterNodes: rest.filterNodes ?? [],
     FilterTags: rest.filterTags ?? {},
     RequestAck: rest.requestAck ?? false,
-    RelayFactor: checkUint('query: relayFactor', rest.relayFactor ?? 0, 0xff),
+    RelayFactor: 0,
     Timeout: checkUint('query: timeoutMs', Math.round(rest.timeoutMs ?? 0), 3_600_000) * 1e6,
     Name: name,
     Payload: encodePayload(payload),

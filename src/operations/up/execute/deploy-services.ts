@@ -16,7 +16,7 @@ import {
   warnOfDependencies,
   warnOfMisplacement,
 } from '../../project/outcome.ts'
-import { describeDeploySource } from '../../releases/read-releases.ts'
+import { describeDeploySource } from '../../releases/deploy-source.ts'
 import { adviseAfterRollback, adviseOfWaiting, summarizeUp } from '../../releases/up-summary.ts'
 import { type ApplyOptions, applySpecs } from './apply-specs.ts'
 import type { PreparedUp } from './prepare-hosts.ts'

@@ -9,7 +9,7 @@ import type { OperationContext } from '../../context.ts'
 import { awaitCluster } from '../../hosts/await-cluster.ts'
 import { HOST_NODE } from '../../hosts/host-node.ts'
 import type { ClusterConnection } from '../../images/cluster-images.ts'
-import { requireHistory } from '../../releases/read-releases.ts'
+import { requireHistory } from '../../legacy/release-history.ts'
 import { createImageRecorder } from './image-recorder.ts'
 import { connectToNoCluster, type UpMeans } from './means.ts'
 
