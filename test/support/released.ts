@@ -14,7 +14,7 @@ import { BASE } from './images.ts'
 
 const TABLE = readFileSync(join(ROOT, 'docs/internals/releases.md'), 'utf8')
 
-/** The commit of each earlier version, the newest first. */
+/** The commit of each released version, the newest first. */
 export const RELEASE_COMMITS = new Map(
   [...TABLE.matchAll(/^\| (\d.*?) \| `(\w+)` \|/gm)].map(([, version = '', commit = '']) => [
     version,
@@ -30,6 +30,7 @@ export const RELEASES = {
   nodes: commitOf('1.0.0 preview'),
   hosts: commitOf('1.0.0'),
   networks: commitOf('1.1.0'),
+  routes: commitOf('1.9.4'),
 }
 
 export type Release = {
@@ -58,7 +59,7 @@ export const buildRelease = async (commit: string, image: string): Promise<Relea
     await run(process.execPath, ['--import', 'tsx', '-e', BUNDLE], root)
     // The first release has no dashboard.
     await mkdir(join(root, 'dist/page'), { recursive: true })
-    // Releases before 1.2.0 lack this file.
+    // 1.1.0 and older lack this file.
     await appendFile(join(root, 'dist/THIRD-PARTY-LICENSES'), '')
     const control = { note: () => {}, signal: AbortSignal.timeout(STEP_MS) }
     const arch = LOCAL_ARCH

@@ -9,7 +9,7 @@ import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { noLab } from '../../support/lab/requirements.ts'
 import { run, SHOP_FILE, untilSettled } from '../../support/lab/shop.ts'
 import { installSshKey, openSsh } from '../../support/lab/ssh.ts'
-import { buildRelease, RELEASE_COMMITS, type Release } from '../../support/released.ts'
+import { buildRelease, RELEASES, type Release } from '../../support/released.ts'
 import {
   ENV,
   listAddresses,
@@ -23,7 +23,7 @@ import { command, NEW_CLI } from './steps.ts'
 const OLD_IMAGE = 'sntest-addresses-old'
 const NEW_IMAGE = 'sntest-addresses-new'
 
-describe('the addresses of hosts that have joined with version 1.4.0', { skip: noLab() }, () => {
+describe('the addresses of hosts that have joined with version 1.1.0', { skip: noLab() }, () => {
   let release: Release
   let lab: Lab
   let h1: LabHost
@@ -31,7 +31,7 @@ describe('the addresses of hosts that have joined with version 1.4.0', { skip: n
   let h3: LabHost
 
   before(async () => {
-    release = await buildRelease(RELEASE_COMMITS.get('1.4.0') ?? '', OLD_IMAGE)
+    release = await buildRelease(RELEASES.networks, OLD_IMAGE)
     lab = await openLab({ hosts: 3, images: [IMAGE, OLD_IMAGE, BASE] })
     ;[h1, h2, h3] = [lab.host('h1'), lab.host('h2'), lab.host('h3')]
     for (const host of lab.hosts)

@@ -15,9 +15,8 @@ import { type BareHost, openBareHost } from '../../support/ansible/bare-host.ts'
 import { docker } from '../../support/docker.ts'
 import { BASE } from '../../support/images.ts'
 import { noLab } from '../../support/lab/requirements.ts'
-import { buildRelease, RELEASE_COMMITS, type Release } from '../../support/released.ts'
+import { buildRelease, RELEASES, type Release } from '../../support/released.ts'
 
-const OLD = '1.7.0'
 const STEP_MS = 1_200_000
 /** Its registry refuses connections at once. */
 const DEBIAN = '127.0.0.1:1/debian'
@@ -35,7 +34,7 @@ services:
     command: sh -c "echo started with $TEXT; exec sleep 1d"
 `
 
-describe(`serfnode upgrade, on a bare server that ${OLD} has set up`, { skip: noLab() }, () => {
+describe('serfnode upgrade, on a bare server that 1.9.4 has set up', { skip: noLab() }, () => {
   let release: Release
   let host: BareHost
   let folder = ''
@@ -64,7 +63,7 @@ describe(`serfnode upgrade, on a bare server that ${OLD} has set up`, { skip: no
 
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'sntest-laptop-'))
-    release = await buildRelease(RELEASE_COMMITS.get(OLD) ?? '', 'sntest-built-image-old')
+    release = await buildRelease(RELEASES.routes, 'sntest-built-image-old')
     host = await openBareHost()
     await install(
       'ssh',

@@ -6,8 +6,9 @@ import { after, before, describe, test } from 'node:test'
 import { VERSION } from '../../../src/lib/version.ts'
 import { PACKAGES_LABEL } from '../../../src/operations/base-image/build-identity.ts'
 import { STAGED_IMAGE } from '../../../src/operations/upgrade/read-installation.ts'
-import { untilEqual, untilMatch } from '../../support/eventually.ts'
+import { eventually, untilEqual, untilMatch } from '../../support/eventually.ts'
 import { BASE, IMAGE, SOCKET } from '../../support/images.ts'
+import { ROOT_FILE, visit } from '../../support/ingress.ts'
 import { commandOn, signalCommand, spawnCommand } from '../../support/lab/command.ts'
 import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
@@ -23,25 +24,40 @@ import {
   untilSettled,
 } from '../../support/lab/shop.ts'
 import { installSshKey, openSsh } from '../../support/lab/ssh.ts'
-import { buildRelease, RELEASE_COMMITS, type Release } from '../../support/released.ts'
-import { command } from './steps.ts'
+import { buildRelease, RELEASES, type Release } from '../../support/released.ts'
+import { command, FAIL_SLOWLY, recordStarts, stageImage } from './steps.ts'
 
-const OLD = '1.6.0'
+const OLD = '1.9.4'
 const OLD_IMAGE = 'sntest-upgrade-command-old'
 const NEW_IMAGE = 'sntest-upgrade-command-new'
 const ENV = { HOME: '/srv/home/root', TMPDIR: '/srv' }
+/** The cluster that the old command has remembered. */
+const SHOP = ['-c', 'shop']
+const ARCHIVE = '/srv/shop.tar'
+const OTHER_FILE = '/srv/other/compose.yaml'
 
-const shopFile = (webhook: string) => ({
-  'x-serfnode': { alerts: { webhook } },
+const placed = (constraint: string) => ({ deploy: { placement: { constraints: [constraint] } } })
+const DB = {
+  ...serving('db'),
+  ...placed('node.hostname == h1'),
+  image: BASE,
+  volumes: ['rows:/rows'],
+}
+const withPage = (text: string, ingress: string) => ({
+  ...serving(text),
+  image: BASE,
+  volumes: ['./static:/www:ro'],
+  'x-serfnode': { ingress },
+})
+
+const shopFile = (webhook: string, text: string) => ({
+  'x-serfnode': { alerts: { webhook }, cluster: 'shop' },
   services: {
     web: { ...serving('web'), image: BASE, ports: ['8080:80'], scale: 3 },
-    site: {
-      ...serving('site'),
-      image: BASE,
-      volumes: ['./static:/www:ro'],
-      deploy: { placement: { constraints: ['node.hostname == h2'] } },
-    },
+    site: { ...withPage(text, 'shop.test'), ...placed('node.hostname != h1') },
+    db: DB,
   },
+  volumes: { rows: {} },
 })
 
 describe(`serfnode upgrade, on hosts of ${OLD} that joined in three ways`, {
@@ -53,56 +69,79 @@ describe(`serfnode upgrade, on hosts of ${OLD} that joined in three ways`, {
   let h1: LabHost
   let h2: LabHost
   let h3: LabHost
+  let hosts: LabHost[]
+  /** It has the Compose files, and its own engine is not used. */
+  let laptop: LabHost
   let replicas: string[]
   let routers: string[]
+  let certificate: string
+  let readStarts: () => Promise<string>
 
-  const onEach = (read: (host: LabHost) => Promise<string>) => Promise.all(lab.hosts.map(read))
+  const onEach = <T>(read: (host: LabHost) => Promise<T>) => Promise.all(hosts.map(read))
   const nodes = (format = '{{.Id}}') =>
     onEach((host) => host.docker('inspect', '-f', format, host === h3 ? 'mine' : 'serfnode-host'))
   const readRouters = (format = '{{.Id}}') =>
     onEach((host) => host.docker('inspect', '-f', format, 'serfnode-router'))
   const tags = () => onEach((host) => host.docker('image', 'inspect', '-f', '{{.Id}}', 'serfnode'))
-  /** Only h1 is reached by ssh, and the command's own engine is not used. */
-  const overSsh = (...argv: string[]) => ['-H', `ssh://root@${h1.address}`, 'upgrade', ...argv]
-  const upgrade = (...argv: string[]) => commandOn(h3, overSsh(...argv), ENV)
+  const listHosts = async (): Promise<{ version: string; labels: object }[]> =>
+    JSON.parse(await run(laptop, ...SHOP, 'host', 'ls', '--json'))
+  const through = (host: LabHost) => ['-H', `ssh://root@${host.address}`]
+  const upgrade = (...argv: string[]) =>
+    commandOn(laptop, [...through(h1), 'upgrade', ...argv], ENV)
+  const stage = (host: LabHost, instruction: string) => stageImage(host, NEW_IMAGE, instruction)
 
-  /** The lab cannot reach Debian, so a host gets an image as if it had been built there. */
-  const stage = async (host: LabHost, instruction: string): Promise<void> => {
-    await host.write('/srv/image/Dockerfile', `FROM ${NEW_IMAGE}\n${instruction}\n`)
-    await host.docker('build', '-t', STAGED_IMAGE, '/srv/image')
+  /** The certificate with which a host serves the route of `site`. */
+  const readCertificate = async ({ address }: LabHost): Promise<string> => {
+    const flags = ['-w', '%{certs}%{http_code}']
+    const { body } = await visit('https://shop.test/', { from: laptop, at: address, flags })
+    return /^site .*?(-----BEGIN.*?-----END)/s.exec(body)?.[1] ?? assert.fail(body)
   }
+  const readPage = () => run(laptop, ...SHOP, 'exec', 'shop/site', 'cat', '/www/page')
 
   const assertUndisturbed = async (): Promise<void> => {
-    assert.deepEqual(await replicasOn(lab.hosts), replicas)
-    const starts = await onEach((host) => host.exec(['cat', '/srv/starts']))
-    assert.doesNotMatch(starts.join('\n'), /^shop-/m)
+    assert.deepEqual(await replicasOn(hosts), replicas)
+    assert.doesNotMatch(await readStarts(), /^shop-/m)
     assert.deepEqual(await receiver.requests('/hook'), [])
+    await untilEqual(() => onEach(readCertificate), Array(3).fill(certificate))
   }
 
   before(async () => {
-    release = await buildRelease(RELEASE_COMMITS.get(OLD) ?? '', OLD_IMAGE)
-    lab = await openLab({ hosts: 3, images: [IMAGE, OLD_IMAGE, BASE] })
-    ;[h1, h2, h3] = [lab.host('h1'), lab.host('h2'), lab.host('h3')]
-    receiver = await startReceiver(h3)
+    release = await buildRelease(RELEASES.routes, OLD_IMAGE)
+    lab = await openLab({ hosts: 4, images: [IMAGE, OLD_IMAGE, BASE] })
+    h1 = lab.host('h1')
+    h2 = lab.host('h2')
+    h3 = lab.host('h3')
+    laptop = lab.host('h4')
+    hosts = [h1, h2, h3]
+    receiver = await startReceiver(laptop)
     for (const host of [h1, h2]) await host.docker('tag', IMAGE, NEW_IMAGE)
     await onEach((host) => host.docker('tag', OLD_IMAGE, 'serfnode'))
     const ssh = await openSsh(lab)
-    for (const host of [h1, h3]) await installSshKey(host, ssh)
+    for (const host of [h1, laptop]) await installSshKey(host, ssh)
 
-    const old = command(release.cli, h1)
+    const oldOnH1 = command(release.cli, h1)
     await h1.write(SHOP_FILE, JSON.stringify({ services: { web: { image: BASE, scale: 0 } } }))
-    await old('up', '-f', SHOP_FILE)
-    await old('host', 'add', h2.address)
-    const env = ['-e', 'SERFNODE_HOST=1', '-e', `PEER=${await old('token')}`]
+    await oldOnH1('up', '-f', SHOP_FILE)
+    await oldOnH1('host', 'add', h2.address)
+    const env = ['-e', 'SERFNODE_HOST=1', '-e', `PEER=${await oldOnH1('token')}`]
     await h3.docker('run', '-d', '--name', 'mine', '-l', 'team=ops', ...SOCKET, ...env, 'serfnode')
     await untilSettled(h1, 3)
-    await h1.write('/srv/shop/static/page', 'copied')
-    await h1.write(SHOP_FILE, JSON.stringify(shopFile(`${receiver.url}/hook`)))
-    await old('up', '-f', SHOP_FILE)
+
+    const old = command(release.cli, laptop)
+    await old('context', 'add', `root@${h1.address}`, '--name', 'shop')
+    await laptop.write('/srv/shop/static/page', 'copied')
+    for (const text of ['draft', 'site']) {
+      await laptop.write(SHOP_FILE, JSON.stringify(shopFile(`${receiver.url}/hook`, text)))
+      await old(...SHOP, 'up', '-f', SHOP_FILE)
+    }
+    await h1.docker('exec', 'shop-db-1', 'sh', '-c', 'echo row >/rows/table')
+    await old(...SHOP, 'volume', 'export', 'shop', '--output', ARCHIVE)
+    await laptop.write(ROOT_FILE, `${await old(...SHOP, 'ingress', 'root')}\n`)
     await untilSettled(h1, 3)
-    ;[replicas, routers] = [await replicasOn(lab.hosts), await readRouters()]
-    const record = `setsid docker events -f event=start --format '{{.Actor.Attributes.name}}' >/srv/starts 2>&1 </dev/null &`
-    await onEach((host) => host.exec(['sh', '-c', record]))
+    certificate = await eventually(() => readCertificate(h1))
+    replicas = await replicasOn(hosts)
+    routers = await readRouters()
+    readStarts = await recordStarts(hosts)
   })
   after(async () => {
     await lab?.close()
@@ -111,7 +150,7 @@ describe(`serfnode upgrade, on hosts of ${OLD} that joined in three ways`, {
 
   test('host ls and a dry run show the old versions', async () => {
     assert.match(
-      await run(h1, 'host', 'ls'),
+      await run(laptop, ...SHOP, 'host', 'ls'),
       new RegExp(`^h3 +up +\\d +${OLD} +${h3.address}`, 'm'),
     )
     const ids = await nodes()
@@ -121,7 +160,7 @@ describe(`serfnode upgrade, on hosts of ${OLD} that joined in three ways`, {
   })
 
   test('restores a node whose successor fails slowly, while the old hosts wait for it', async () => {
-    await stage(h1, `RUN sed -i '1a sleep 15; echo no luck; exit 3' /usr/lib/serfnode/entry`)
+    await stage(h1, FAIL_SLOWLY)
     const earlier = [await nodes(), await tags()]
     const { code, stderr } = await upgrade('h3', 'h1')
     assert.match(stderr, /no luck.*the old node is running again.*the upgrade of h3 has failed/s)
@@ -130,22 +169,65 @@ describe(`serfnode upgrade, on hosts of ${OLD} that joined in three ways`, {
     await assertUndisturbed()
   })
 
+  describe('while only h3 is upgraded, up', () => {
+    const upOther = async (host: LabHost, settings: object) => {
+      const page = { ...withPage('other', 'other.test'), deploy: { mode: 'global' } }
+      await laptop.write(OTHER_FILE, JSON.stringify({ 'x-serfnode': settings, services: { page } }))
+      return commandOn(laptop, [...through(host), 'up', '-f', OTHER_FILE], ENV)
+    }
+
+    before(async () => {
+      await laptop.write('/srv/other/static/page', 'sent')
+      await stage(h1, 'LABEL attempt=2')
+      await run(laptop, ...through(h1), 'upgrade', 'h3')
+    })
+
+    test('refuses a key that is newer than the other hosts, and names upgrade', async () => {
+      const acme_dns = { provider: 'exec', resolvers: [laptop.address] }
+      for (const host of [h3, h2]) {
+        const { code, stderr } = await upOther(host, { acme_dns })
+        assert.match(stderr, /^error: .*acme_dns\.resolvers.*serfnode -H \S+ upgrade/ms)
+        assert.equal(code, 1)
+      }
+      assert.doesNotMatch(await readStarts(), /^other-/m)
+    })
+
+    test('leaves an unchanged project alone, through a host of either version', async () => {
+      for (const host of [h3, h2]) await run(laptop, ...through(host), 'up', '-f', SHOP_FILE)
+      await assertUndisturbed()
+    })
+
+    test('deploys a route and project files to hosts of both versions', async () => {
+      const { code, stderr } = await upOther(h3, {})
+      assert.equal(code, 0, stderr)
+      const readSent = 'docker exec $(docker ps -q -f name=other-page) cat /www/page'
+      await onEach(async (host) => {
+        assert.equal(await host.exec(['sh', '-ec', readSent]), 'sent')
+        const { body } = await visit('https://other.test/', { from: laptop, at: host.address })
+        assert.match(body, /^other /)
+      })
+      await run(laptop, ...through(h3), 'down', '-f', OTHER_FILE)
+      assert.deepEqual(
+        (await listHosts()).map(({ version }) => version),
+        [OLD, OLD, VERSION],
+      )
+    })
+  })
+
   test('finishes a host without the command, and continues with the others', async () => {
-    await stage(h1, 'LABEL attempt=2')
-    const killed = await spawnCommand(h3, overSsh(), ENV)
+    const expected = (await listHosts()).map(({ labels }) => [VERSION, labels])
+    const killed = await spawnCommand(laptop, [...through(h1), 'upgrade'], ENV)
     await untilMatch(() => h2.docker('ps', '-a', '--format', '{{.Names}}'), /_before_/)
     await Promise.all([once(killed, 'exit'), signalCommand(killed, 'SIGKILL')])
     const { code, stdout, stderr } = await upgrade()
     assert.equal(code, 0, stderr)
-    assert.match(stdout, /^h2: \S+, up to date\n.*^h3 runs .*^h1 runs /ms)
+    assert.match(stdout, /^h2: \S+, up to date\n.*^h1 runs /ms)
     assert.match(stderr, /older image on h1, h2, h3; .*: serfnode -H \S+ upgrade --routers/)
-    const hosts: { version: string; labels: object }[] = JSON.parse(
-      await run(h2, 'host', 'ls', '--json'),
-    )
     assert.deepEqual(
-      hosts.map(({ version, labels }) => [version, labels]),
-      Array(3).fill([VERSION, {}]),
+      (await listHosts()).map(({ version, labels }) => [version, labels]),
+      expected,
     )
+    assert.doesNotMatch(JSON.stringify(expected), /upgrading/)
     assert.deepEqual([await nodes('{{.Image}}'), await readRouters()], [await tags(), routers])
     assert.equal((await nodes('{{index .Config.Labels "team"}}'))[2], 'ops')
     for (const names of await onEach((host) => host.docker('ps', '-a', '--format', '{{.Names}}')))
@@ -153,14 +235,33 @@ describe(`serfnode upgrade, on hosts of ${OLD} that joined in three ways`, {
     await assertUndisturbed()
   })
 
-  test('leaves nothing to do for itself, up or host add, and keeps the copies of project files', async () => {
+  test('leaves nothing to do for itself, up or host add', async () => {
     const ids = await nodes()
     assert.match((await upgrade()).stdout, /^(h\d: \S+, up to date\n){3}$/)
-    assert.doesNotMatch(await runForMessages(h1, 'up', '-f', SHOP_FILE), /upgrad/)
+    assert.doesNotMatch(await runForMessages(laptop, ...SHOP, 'up', '-f', SHOP_FILE), /upgrad/)
     await run(h1, 'host', 'add', h2.address)
     assert.deepEqual(await nodes(), ids)
-    assert.equal(await h2.docker('exec', 'shop-site-1', 'cat', '/www/page'), 'copied')
     await assertUndisturbed()
+  })
+
+  test('keeps the copies of project files, and the saved logs', async () => {
+    assert.equal(await readPage(), 'copied')
+    assert.match(await run(laptop, ...SHOP, 'logs', '--previous', 'shop/site'), /serving draft/)
+  })
+
+  test("imports the old version's archive of a project", async () => {
+    await run(laptop, ...SHOP, 'volume', 'import', 'shop', ARCHIVE, '--as', 'restored')
+    const file = '/srv/restored/compose.yaml'
+    await laptop.write(file, JSON.stringify({ services: { db: DB }, volumes: { rows: {} } }))
+    await run(laptop, ...SHOP, 'up', '-f', file)
+    assert.equal(await h1.docker('exec', 'restored-db-1', 'cat', '/rows/table'), 'row')
+  })
+
+  test('leaves missing_variables to the user, and doctor recommends it until it is set', async () => {
+    const advice = async () => /host set \S+/.exec((await commandOn(h1, ['doctor'])).stdout)?.[0]
+    assert.equal(await advice(), 'host set missing_variables=refuse')
+    await run(h1, 'host', 'set', 'missing_variables=refuse')
+    assert.equal(await advice(), undefined)
   })
 
   test('--routers replaces a router, and new hosts wait for a node that starts slowly', async () => {
@@ -174,16 +275,18 @@ describe(`serfnode upgrade, on hosts of ${OLD} that joined in three ways`, {
       (await readRouters('{{.Image}}')).map((id) => id === staged),
       [false, true, false],
     )
-    for (const host of lab.hosts) assert.match(await fetchShop(host, '/site'), /^site /)
+    for (const host of hosts) assert.match(await fetchShop(host, '/site'), /^site /)
     assert.match((await upgrade('--routers', 'h2')).stdout, /^h2: \S+, up to date\n$/)
     await assertUndisturbed()
   })
 
-  test('names a host that is lost, which still raises an alert', async () => {
-    await lab.kill('h2')
+  test('names a lost host, which still raises an alert, and whose replica fails over with its files', async () => {
+    const [name = ''] = replicas.find((line) => line.includes(' shop-site-'))?.split(' ') ?? []
+    await lab.kill(name)
     await untilEqual(async () => (await receiver.requests('/hook')).length > 0, true)
     const { code, stderr } = await upgrade()
-    assert.match(stderr, /h2 cannot be upgraded: it is unreachable/)
+    assert.match(stderr, new RegExp(`${name} cannot be upgraded: it is unreachable`))
     assert.equal(code, 1)
+    await untilEqual(readPage, 'copied')
   })
 })

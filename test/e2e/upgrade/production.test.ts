@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { CONTENT_LABEL } from '../../../src/operations/base-image/build-identity.ts'
+import { STAGED_IMAGE } from '../../../src/operations/upgrade/read-installation.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
 import { eventually, untilEqual, untilMatch } from '../../support/eventually.ts'
 import { BASE, IMAGE } from '../../support/images.ts'
@@ -22,7 +23,7 @@ import {
 } from '../../support/lab/shop.ts'
 import { installSshKey, openSsh } from '../../support/lab/ssh.ts'
 import { buildRelease, RELEASES, type Release } from '../../support/released.ts'
-import { command, nodeImage } from './steps.ts'
+import { command, FAIL_SLOWLY, nodeImage, recordStarts, stageImage } from './steps.ts'
 
 const OLD_IMAGE = 'sntest-production-old'
 const NEW_IMAGE = 'sntest-production-new'
@@ -47,6 +48,7 @@ const firstFile = (text: string) => ({
       volumes: ['./web.conf:/web.conf:ro'],
       deploy: { mode: 'global' },
     },
+    worker: { ...serving('worker'), image: BASE, scale: 2 },
     db: withVolume('db', 'back'),
     files: withVolume('files', 'back'),
     archive: withVolume('archive', 'default'),
@@ -160,6 +162,10 @@ describe('a project in production on two hosts of version 1.1.0', { skip: noLab(
     await untilCopied(['db', 'files', 'archive'], 0)
     await untilSettled(h1, 2, 'web')
     oldContainers = await containers()
+    assert.ok(
+      oldContainers.some((line) => line.startsWith('h1 shop-worker')),
+      'h2 needs a replica that it could take over',
+    )
     oldHistory = JSON.parse(await old('history', 'shop/web', '--json'))
     for (const host of [h1, h2]) assert.notEqual(await nodeImage(host), newImageId)
   })
@@ -168,9 +174,18 @@ describe('a project in production on two hosts of version 1.1.0', { skip: noLab(
     await release?.remove()
   })
 
+  test('is left alone by the other old host while an upgrade fails slowly', async () => {
+    const readStarts = await recordStarts([h1, h2])
+    await stageImage(h1, NEW_IMAGE, FAIL_SLOWLY)
+    await assert.rejects(run(h1, 'upgrade', 'h1'), /no luck.*the old node is running again/s)
+    assert.doesNotMatch(await readStarts(), /^shop-worker/m)
+    assert.deepEqual(await alertStatuses('host-lost', /h1/), [])
+  })
+
   const upgrades = {
     h1: async () => {
-      await h1.docker('tag', NEW_IMAGE, 'serfnode')
+      await h1.docker('tag', NEW_IMAGE, STAGED_IMAGE)
+      await run(h1, 'upgrade', 'h1')
       await run(h1, 'up', '-f', SHOP_FILE)
     },
     h2: () => run(h1, 'host', 'add', h2.address),

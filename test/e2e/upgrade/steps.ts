@@ -1,5 +1,6 @@
 import { join } from 'node:path'
 import { DIST } from '../../../scripts/setup/paths.ts'
+import { STAGED_IMAGE } from '../../../src/operations/upgrade/read-installation.ts'
 import type { LabHost } from '../../support/lab/host.ts'
 
 export const NEW_CLI = join(DIST, 'cli.cjs')
@@ -17,6 +18,27 @@ export const command =
       cli,
       ...argv,
     ])
+
+/** Records the containers that these hosts start from now on. Returns a function that reads their names. */
+export const recordStarts = async (hosts: readonly LabHost[]): Promise<() => Promise<string>> => {
+  const record = `setsid docker events -f event=start --format '{{.Actor.Attributes.name}}' >/srv/starts 2>&1 </dev/null &`
+  await Promise.all(hosts.map((host) => host.exec(['sh', '-c', record])))
+  return async () =>
+    (await Promise.all(hosts.map((host) => host.exec(['cat', '/srv/starts'])))).join('\n')
+}
+
+/** The lab cannot reach Debian, so a host gets the image for `upgrade` as if it had been built there. */
+export const stageImage = async (
+  host: LabHost,
+  from: string,
+  instruction: string,
+): Promise<void> => {
+  await host.write('/srv/image/Dockerfile', `FROM ${from}\n${instruction}\n`)
+  await host.docker('build', '-t', STAGED_IMAGE, '/srv/image')
+}
+
+/** An instruction for `stageImage`: the node fails later than other hosts would take over its replicas. */
+export const FAIL_SLOWLY = `RUN sed -i '1a sleep 15; echo no luck; exit 3' /usr/lib/serfnode/entry`
 
 export const nodeImage = (host: LabHost): Promise<string> =>
   host.docker('inspect', '-f', '{{.Image}}', 'serfnode-host')
