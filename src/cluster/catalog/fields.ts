@@ -1,5 +1,5 @@
+import { isReservedName } from '../../lib/host-name.ts'
 import { isNodeAddress } from './address.ts'
-import { isReservedName } from './host-name.ts'
 import { decodeMorePorts } from './more-ports.ts'
 import { decodePorts, isPort } from './ports.ts'
 

@@ -1,5 +1,5 @@
+import { isHostName } from '../../lib/host-name.ts'
 import { memoizeByKey, memoizeFrozen } from '../../lib/memoize.ts'
-import { isHostName } from './host-name.ts'
 import type { NodeInfo } from './node-info.ts'
 
 /**

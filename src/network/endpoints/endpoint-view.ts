@@ -1,5 +1,5 @@
-import { isHostName } from '../../cluster/catalog/host-name.ts'
 import type { CatalogSource, CatalogView } from '../../cluster/outputs/output.ts'
+import { isHostName } from '../../lib/host-name.ts'
 import type { Endpoint } from './endpoint.ts'
 
 /** The catalog as the hosts file and DNS read it. */

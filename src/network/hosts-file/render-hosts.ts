@@ -1,7 +1,7 @@
-import { isHostName } from '../../cluster/catalog/host-name.ts'
 import type { NodeInfo } from '../../cluster/catalog/node-info.ts'
 import { nodeDnsName, nodeDnsNames } from '../../cluster/catalog/node-names.ts'
 import { listRolesByAge } from '../../cluster/catalog/oldest.ts'
+import { isHostName } from '../../lib/host-name.ts'
 import { memoizeByKey } from '../../lib/memoize.ts'
 import { allMembersName, type Endpoint } from '../endpoints/endpoint.ts'
 import { hasEndpoint } from '../endpoints/endpoint-view.ts'

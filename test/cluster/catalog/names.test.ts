@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { escapeText } from '../../../src/cluster/catalog/escape-text.ts'
 import { isMemberName, isValidNodeName, isValidRole } from '../../../src/cluster/catalog/fields.ts'
-import { isHostName } from '../../../src/cluster/catalog/host-name.ts'
+import { isHostName } from '../../../src/lib/host-name.ts'
 
 describe('names', () => {
   test('a host name is one label', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { isHostName as isHostNameInCatalog } from '../../../src/cluster/catalog/host-name.ts'
+import { isHostName as isHostNameInCatalog } from '../../../src/lib/host-name.ts'
 import { ports } from '../../../src/spec/container/ports.ts'
 import { volume } from '../../../src/spec/container/volumes.ts'
 import {
