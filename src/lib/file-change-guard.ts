@@ -63,5 +63,3 @@ export const createFileChangeGuard = (paths: readonly string[]) => {
     },
   }
 }
-
-export type FileChangeGuard = ReturnType<typeof createFileChangeGuard>

@@ -19,6 +19,17 @@ export const deadlineSignal = (ms: number, signal?: AbortSignal): AbortSignal =>
   return signal ? AbortSignal.any([signal, deadline.signal]) : deadline.signal
 }
 
+/** Resolves to the result of `work`, or to undefined after `ms`. */
+export const waitAtMost = async <T>(work: Promise<T>, ms: number): Promise<T | undefined> => {
+  const timer = new AbortController()
+  const timeout = pause(Math.max(0, ms), timer.signal).then(() => undefined)
+  try {
+    return await Promise.race([work, timeout])
+  } finally {
+    timer.abort()
+  }
+}
+
 /** The period of the checks that no event can replace. They share it, so that they wake the agent once. */
 export const TICK_MS = 4_000
 /** How often something that follows events is checked anyway, in case one was lost. */

@@ -1,6 +1,7 @@
 // Finishes what a user's edit started: completes a rollout, rolls a failed one back, or reduces a
 // deleted service to a tombstone. No host drives a rollout; any host that sees the outcome writes it.
 
+import { withoutRollbackTarget } from './automatic-rollback.ts'
 import { siblingServiceKey } from '../lib/replica-key.ts'
 import type { ReplicaFailure } from '../runtime/replicas/replica-report.ts'
 import { isJob } from '../spec/service/service-spec.ts'
@@ -112,14 +113,11 @@ const findFailedJob = (
 export const findFailedReplica = (service: ServiceRecord, slots: readonly Slot[]) =>
   slots.map(({ owner }) => currentFailure({ owner, service })).find(Boolean)
 
-const completeRollout = (service: ServiceRecord): ServiceRecord => {
-  const { rollbackTarget, rollbackHome = service.home, ...rest } = service
-  return {
-    ...rest,
-    ...(rollbackTarget && { lastStable: { spec: rollbackTarget, home: rollbackHome } }),
-    converged: true,
-  }
-}
+const completeRollout = (service: ServiceRecord): ServiceRecord => ({
+  ...withoutRollbackTarget(service),
+  versionVector: service.versionVector,
+  converged: true,
+})
 
 /** Keeps the current replica count and standby. Undefined if no earlier version ever converged. */
 const rollBack = (service: ServiceRecord, failure: ReplicaFailure): ServiceRecord | undefined => {

@@ -1,3 +1,4 @@
+import { waitAtMost } from '../../lib/time.ts'
 import { statfs } from 'node:fs/promises'
 import { cpus, freemem, totalmem } from 'node:os'
 import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
@@ -157,9 +158,7 @@ export const createUsageSampler = ({ engine, isHost, log, signal }: UsageSampler
     },
     /** Does not wait long for the engine: a scrape must also report that the engine hangs. */
     readings: async (): Promise<readonly UsageReading[]> => {
-      const done = new AbortController()
-      await Promise.race([sample(), pause(SCRAPE_WAIT_MS, done.signal)])
-      done.abort()
+      await waitAtMost(sample(), SCRAPE_WAIT_MS)
       return latest
     },
     run: async (): Promise<void> => {

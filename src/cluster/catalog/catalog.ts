@@ -2,6 +2,7 @@
 // members and services. It does no I/O. The hosts file, DNS, the proxy and the API are all derived
 // from its snapshots.
 
+import { hasSameTags } from './member.ts'
 import { createFeed } from '../../lib/feed.ts'
 import { matchesAddress } from './address.ts'
 import { type CatalogChange, diffMember } from './change.ts'
@@ -147,16 +148,11 @@ const withFetchedPorts = (
   return { listed, parsed: { member, service: complete }, fetched }
 }
 
-const isSameListing = (a: ListedMember, b: ListedMember): boolean => {
-  const keys = Object.keys(b.tags ?? {})
-  return (
-    a.status === b.status &&
-    a.addr === b.addr &&
-    a.port === b.port &&
-    keys.length === Object.keys(a.tags).length &&
-    keys.every((key) => Object.hasOwn(a.tags, key) && a.tags[key] === b.tags[key])
-  )
-}
+const isSameListing = (a: ListedMember, b: ListedMember): boolean =>
+  a.status === b.status &&
+  a.addr === b.addr &&
+  a.port === b.port &&
+  hasSameTags(a.tags, b.tags ?? {})
 
 const diffEntries = (
   before: ReadonlyMap<string, CatalogEntry>,

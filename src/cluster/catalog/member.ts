@@ -64,3 +64,11 @@ const escapeTags = (tags: Readonly<Record<string, string>> | undefined) =>
       ]),
     ),
   )
+
+export const hasSameTags = (a: Member['tags'], b: Member['tags']): boolean => {
+  const keys = Object.keys(a)
+  return (
+    keys.length === Object.keys(b).length &&
+    keys.every((key) => Object.hasOwn(b, key) && a[key] === b[key])
+  )
+}

@@ -2,13 +2,6 @@ import { isHostName } from '../../lib/host-name.ts'
 import { memoizeByKey, memoizeFrozen } from '../../lib/memoize.ts'
 import type { NodeInfo } from './node-info.ts'
 
-/**
- * The longest-running member of `role`, if any. This is only a hint for choosing one address: the
- * start times come from different clocks, which are not compared with ours.
- */
-export const findOldest = (services: readonly NodeInfo[], role: string): NodeInfo | undefined =>
-  groupByRole(services).get(role)?.[0]
-
 /** Keeps its identity while its services do, so that what is derived from a role can be cached. */
 export type RoleGroup = Readonly<{
   role: string
@@ -19,6 +12,7 @@ export type RoleGroup = Readonly<{
    * appears before Serf has detected that its previous member is dead.
    */
   services: readonly NodeInfo[]
+  /** Only a hint for choosing one address: the start times come from different clocks. */
   oldest: NodeInfo
   /** The start of `oldest`, in Unix seconds. */
   since: number

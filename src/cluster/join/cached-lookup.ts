@@ -1,4 +1,4 @@
-import { pause } from '../../lib/time.ts'
+import { waitAtMost } from '../../lib/time.ts'
 
 type CachedLookupOptions = {
   /** A DNS lookup. Rejects if the name does not exist. */
@@ -33,14 +33,6 @@ export const createCachedLookup = ({ resolve, timeoutMs = 2_000 }: CachedLookupO
   return async (host: string): Promise<string[]> => {
     const answer = inFlight.get(host) ?? refresh(host)
     inFlight.set(host, answer)
-    const timer = new AbortController()
-    try {
-      return await Promise.race([
-        answer,
-        pause(timeoutMs, timer.signal).then(() => cache.get(host) ?? []),
-      ])
-    } finally {
-      timer.abort()
-    }
+    return (await waitAtMost(answer, timeoutMs)) ?? cache.get(host) ?? []
   }
 }

@@ -1,6 +1,6 @@
 import { isIP } from 'node:net'
 import { joinHostPort } from '../../lib/net.ts'
-import { pause } from '../../lib/time.ts'
+import { waitAtMost } from '../../lib/time.ts'
 
 /** Finds seeds among the containers of the local Docker engine. */
 export type SeedEngine = {
@@ -40,40 +40,24 @@ export const findSeeds = async (
   sources: SeedSources,
   engineTimeoutMs = ENGINE_TIMEOUT_MS,
 ): Promise<ResolvedSeeds> => {
+  const { engine } = sources
+  const askEngine = <T>(request: Promise<T>) =>
+    waitAtMost(request, engineTimeoutMs).catch(() => undefined)
   const unknown: string[] = []
   const configured = await Promise.all(
     sources.peers.map(async ({ host, port }) => {
       if (isIP(host)) return [joinHostPort(host, port)]
-      const onEngine = await resultWithin(
-        engineTimeoutMs,
-        sources.engine?.findContainerAddress(host),
-      )
+      const onEngine = engine && (await askEngine(engine.findContainerAddress(host)))
       if (onEngine !== undefined) return [onEngine]
       const resolved = await sources.lookup(host).catch(() => [])
       if (resolved.length === 0) unknown.push(host)
       return resolved.map((address) => joinHostPort(address, port))
     }),
   )
-  const neighbours = (await resultWithin(engineTimeoutMs, sources.engine?.neighbours())) ?? []
+  const neighbours = (engine && (await askEngine(engine.neighbours()))) ?? []
   return {
     addresses: [...new Set([...configured.flat(), ...neighbours])],
     remembered: [...sources.remembered],
     unknown,
-  }
-}
-
-/** Returns undefined if `promise` rejects or takes longer than `ms`. */
-const resultWithin = async <T>(
-  ms: number,
-  promise: Promise<T> | undefined,
-): Promise<T | undefined> => {
-  const timer = new AbortController()
-  try {
-    return await Promise.race([
-      promise?.catch(() => undefined),
-      pause(ms, timer.signal).then(() => undefined),
-    ])
-  } finally {
-    timer.abort()
   }
 }

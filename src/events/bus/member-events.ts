@@ -1,3 +1,4 @@
+import { hasSameTags } from '../../cluster/catalog/member.ts'
 import { classifyChange, type MemberChangeType } from '../../cluster/catalog/change.ts'
 import type { Member } from '../../cluster/catalog/member.ts'
 import type { CatalogSnapshot } from '../../cluster/catalog/snapshot.ts'
@@ -62,12 +63,4 @@ const isSameMember = (a: Member, b: Member): boolean =>
     a.addr === b.addr &&
     a.port === b.port &&
     a.refused === b.refused &&
-    sameTags(a.tags, b.tags))
-
-const sameTags = (a: Member['tags'], b: Member['tags']): boolean => {
-  const keys = Object.keys(a)
-  return (
-    keys.length === Object.keys(b).length &&
-    keys.every((key) => Object.hasOwn(b, key) && a[key] === b[key])
-  )
-}
+    hasSameTags(a.tags, b.tags))

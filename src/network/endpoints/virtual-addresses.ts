@@ -1,3 +1,5 @@
+import { quickHash } from '../../lib/hash.ts'
+
 /** All of 127.0.0.0/8 is loopback, and no other software is known to use this part of it. */
 export const VIRTUAL_PREFIX = '127.77.'
 /** The addresses of Compose services and their replicas. */
@@ -15,18 +17,10 @@ export const assignVirtualAddresses = (names: Iterable<string>): ReadonlyMap<str
   const taken = new Set<number>()
   const addresses = new Map<string, string>()
   for (const name of [...new Set(names)].sort()) {
-    let offset = hashName(name)
+    let offset = quickHash(name) % SUBNET_SIZE
     while (taken.has(offset)) offset = (offset + 1) % SUBNET_SIZE
     taken.add(offset)
     addresses.set(name, `${VIRTUAL_PREFIX}${offset >> 8}.${offset & 0xff}`)
   }
   return addresses
-}
-
-/** FNV-1a with a final mix, so that the low 16 bits depend on every character. */
-const hashName = (name: string): number => {
-  let hash = 0x811c9dc5
-  for (let i = 0; i < name.length; i++) hash = Math.imul(hash ^ name.charCodeAt(i), 0x01000193)
-  hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b)
-  return (hash ^ (hash >>> 13)) & 0xffff
 }

@@ -1,3 +1,4 @@
+import { waitAtMost } from '../../lib/time.ts'
 import { isEngineOff } from '../../drivers/docker/errors.ts'
 import { pause } from '../../lib/time.ts'
 import type { RuntimeDocker } from '../docker.ts'
@@ -93,14 +94,3 @@ export const maxWaitForPreviousMs = (
 }
 
 const gracePeriodS = ({ stopTimeoutS = DEFAULT_GRACE_S }: ObservedContainer): number => stopTimeoutS
-
-/** Resolves to the result of `work`, or to undefined after `ms`. */
-export const waitAtMost = async <T>(work: Promise<T>, ms: number): Promise<T | undefined> => {
-  const timer = new AbortController()
-  const timeout = pause(Math.max(0, ms), timer.signal).then(() => undefined)
-  try {
-    return await Promise.race([work, timeout])
-  } finally {
-    timer.abort()
-  }
-}

@@ -28,7 +28,8 @@ import {
 import { listAwaited, type MissingLookup, nextWaitEnd } from './dependencies.ts'
 import { type ObservedChildren, observeChildren } from './observe-children.ts'
 import { createOrphanSweeper } from './orphans.ts'
-import { stopChildren, waitAtMost } from './stop-children.ts'
+import { stopChildren } from './stop-children.ts'
+import { waitAtMost } from '../../lib/time.ts'
 import { removeChildrenOfSwarmTask } from './swarm-cleanup.ts'
 
 export type SuperviseChildrenOptions = Omit<ChildrenViewOptions, 'now'> & {

@@ -18,8 +18,6 @@ export type TableHelperDocker = Pick<
   'createContainer' | 'startContainer' | 'removeContainer' | 'exec' | 'inspectNetwork'
 >
 
-export type TableHelper = ReturnType<typeof createTableHelper>
-
 export const TABLE_HELPER_NAME = 'serfnode-port-table'
 const IDLE_MS = 5_000
 /** It exits and is removed after this time even if its node is killed. */

@@ -1,6 +1,7 @@
 // The part of a task's history that belongs to its container, and so outlasts the agent. It is saved
 // as `{ [containerId]: RestartRecord }`.
 
+import { CountSchema } from '../../lib/described-schemas.ts'
 import { isDeepStrictEqual } from 'node:util'
 import * as v from 'valibot'
 import { FiniteNumberSchema, readonlyArray } from '../../lib/json-schemas.ts'
@@ -9,8 +10,6 @@ import { codeOf } from '../../spec/task/reason-code.ts'
 import type { ObservedContainer } from '../observed-container.ts'
 import { newHistory, type TaskHistory } from './task-history.ts'
 import { primaryContainer, type TrackedTask } from './tracked-task.ts'
-
-const CountSchema = v.pipe(v.number(), v.integer(), v.minValue(0))
 
 const RestartRecordSchema = v.object({
   restarts: CountSchema,

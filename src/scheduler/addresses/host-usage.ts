@@ -1,5 +1,6 @@
 // Indexes of a host's endpoints and claims. Each network asks about them in each pass.
 
+import { memoizeByKey } from '../../lib/memoize.ts'
 import { replicaService } from '../../lib/replica-key.ts'
 import type { ContainerEndpoint } from '../../network/topology/topology.ts'
 import type { Claims, HostRecord } from '../state.ts'
@@ -7,16 +8,7 @@ import type { Claims, HostRecord } from '../state.ts'
 const NO_ENDPOINTS: readonly ContainerEndpoint[] = []
 const NO_ADDRESSES: ReadonlyMap<string, ContainerEndpoint> = new Map()
 
-const memoize = <Key extends object, Value>(compute: (key: Key) => Value) => {
-  const cache = new WeakMap<Key, Value>()
-  return (key: Key): Value => {
-    const value = cache.get(key) ?? compute(key)
-    cache.set(key, value)
-    return value
-  }
-}
-
-const indexEndpoints = memoize((endpoints: readonly ContainerEndpoint[]) => {
+const indexEndpoints = memoizeByKey((endpoints: readonly ContainerEndpoint[]) => {
   const byNetwork = new Map<string, Map<string, ContainerEndpoint>>()
   const byService = new Map<string, ContainerEndpoint[]>()
   for (const endpoint of endpoints) {
@@ -30,7 +22,7 @@ const indexEndpoints = memoize((endpoints: readonly ContainerEndpoint[]) => {
   return { byNetwork, byService }
 })
 
-const countClaims = memoize((claims: Claims) => {
+const countClaims = memoizeByKey((claims: Claims) => {
   const counts = new Map<string, number>()
   for (const [key, { phase }] of Object.entries(claims)) {
     const serviceKey = replicaService(key)

@@ -11,7 +11,8 @@ import type {
   SharedOptions,
   SoftDependency,
 } from '../types.ts'
-import { isHostName, matching } from '../yaml/scalars.ts'
+import { matching } from '../yaml/scalars.ts'
+import { isHostName } from '../../lib/host-name.ts'
 import { Hint, type Located, scalar } from '../yaml/value-parser.ts'
 import type { RawDependency } from './depends-on.ts'
 import type { EnvFileEntry } from './env-file-key.ts'

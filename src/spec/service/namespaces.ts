@@ -4,8 +4,6 @@ import type { ServiceSpec } from './service-spec.ts'
 
 export const NAMESPACE_KINDS = ['network', 'pid', 'ipc'] as const
 
-export type NamespaceKind = (typeof NAMESPACE_KINDS)[number]
-
 /** The names of the services whose namespaces this one joins. */
 export const namespaceOwners = ({ networking }: Pick<ServiceSpec, 'networking'>): string[] => [
   ...new Set(NAMESPACE_KINDS.flatMap((kind) => networking?.namespaces?.[kind] ?? [])),

@@ -191,21 +191,6 @@ const IMAGE = new RegExp(
   ].join(''),
 )
 
-/**
- * Whether a name may be written to hosts files: one label (`_` is allowed, as in Docker and
- * Serfnode 2015) that is neither a number nor a name of the local machine. A test keeps this equal
- * to the catalog's rule.
- */
-export const isHostName = (name: string): boolean =>
-  /^[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?$/i.test(name) &&
-  !/^(?:\d+|0x[0-9a-f]*)$/i.test(name) &&
-  !RESERVED_HOST_NAMES.includes(name.toLowerCase())
-
-const RESERVED_HOST_NAMES =
-  'localhost localhost4 localhost6 broadcasthost ip6-localhost ip6-loopback ip6-localnet ip6-mcastprefix ip6-allnodes ip6-allrouters ip6-allhosts'.split(
-    ' ',
-  )
-
 /** A path inside the project, or an absolute path in the image. */
 export const filePath = scalar({
   expected: 'a path relative to serfnode.yml, or an absolute path',

@@ -2,11 +2,14 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { parseMember } from '../../../src/cluster/catalog/member.ts'
 import type { NodeInfo } from '../../../src/cluster/catalog/node-info.ts'
-import { findOldest, groupByRole } from '../../../src/cluster/catalog/oldest.ts'
+import { groupByRole } from '../../../src/cluster/catalog/oldest.ts'
 import { listedMember } from './random.ts'
 
 const service = (number: number, tags: Record<string, string>): NodeInfo =>
   parseMember(listedMember(number, { tags })).service as NodeInfo
+
+const findOldest = (services: readonly NodeInfo[], role: string) =>
+  groupByRole(services).get(role)?.[0]
 
 describe('the oldest service of a role', () => {
   test('is found by comparing timestamps as numbers', () => {

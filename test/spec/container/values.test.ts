@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { isHostName as isHostNameInCatalog } from '../../../src/lib/host-name.ts'
 import { ports } from '../../../src/spec/container/ports.ts'
 import { volume } from '../../../src/spec/container/volumes.ts'
 import {
@@ -9,7 +8,6 @@ import {
   cpuCount,
   duration,
   imageName,
-  isHostName,
   memoryLimit,
   signal,
 } from '../../../src/spec/yaml/scalars.ts'
@@ -155,65 +153,6 @@ test('an address that other nodes cannot reach is rejected', () => {
     '10.0.0.1:80',
   ]
   for (const text of invalid) assert.equal(read(address, text), undefined, text)
-})
-
-test('the host name rule agrees with that of the catalog', () => {
-  const valid = [
-    'db',
-    'no_role',
-    'a-b',
-    '1a',
-    'A',
-    '_x',
-    '0x',
-    'x0',
-    '0b1',
-    'ip6-x',
-    'x'.repeat(63),
-  ]
-  const malformed = [
-    '',
-    'a b',
-    '-a',
-    'a-',
-    '-',
-    'my.role',
-    'a..b',
-    'a.',
-    'ä',
-    'a\n',
-    'x'.repeat(64),
-  ]
-  const numbers = ['10', '10.0.0.1', '0x7f', '0X1', '007', '1e3']
-  const reserved = [
-    'localhost',
-    'LOCALHOST',
-    'localhost4',
-    'localhost6',
-    'localhost5',
-    'localhostx',
-    'localhost.db',
-    'db.localhost',
-    'xlocalhost',
-    'broadcasthost',
-    'ip6-localhost',
-    'ip6-loopback',
-    'IP6-Loopback',
-    'ip6-localnet',
-    'ip6-mcastprefix',
-    'ip6-allnodes',
-    'ip6-allrouters',
-    'ip6-allhosts',
-    'ip6-all',
-    'ip6-local',
-  ]
-  for (const name of [...valid, ...malformed, ...numbers, ...reserved]) {
-    assert.equal(isHostName(name), isHostNameInCatalog(name), JSON.stringify(name))
-  }
-  for (const name of ['db', 'no_role', 'ip6-x']) assert.ok(isHostName(name), name)
-  for (const name of ['my.role', '10', '0x7f', 'localhost', 'ip6-loopback']) {
-    assert.ok(!isHostName(name), name)
-  }
 })
 
 test('a role that is not a valid host name is accepted with a warning', async () => {

@@ -153,5 +153,3 @@ export const createHostTunnel = async (options: HostTunnelOptions) => {
     run: (): Promise<void> => port.run(signal),
   }
 }
-
-export type HostTunnel = Awaited<ReturnType<typeof createHostTunnel>>

@@ -1,6 +1,7 @@
 // The Compose half of the catalog: hosts, services and replicas. Hosts derive it from their records
 // and send it to the other nodes, so the field names are a wire format. Names, addresses and ports
 // end up in DNS and in the proxy's configuration, and are checked for that.
+import { CountSchema } from '../../../lib/described-schemas.ts'
 import { isIP } from 'node:net'
 import * as v from 'valibot'
 import { dictionary, readonlyArray, StringListSchema } from '../../../lib/json-schemas.ts'
@@ -25,7 +26,6 @@ const AddressSchema = v.pipe(
   v.check((text) => isIP(text) !== 0 && !text.includes('%')),
 )
 const PortSchema = v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(65_535))
-const CountSchema = v.pipe(v.number(), v.integer(), v.minValue(0))
 
 const CatalogHostSchema = v.object({
   id: v.string(),
