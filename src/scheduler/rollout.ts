@@ -1,10 +1,10 @@
 // Finishes what a user's edit started: completes a rollout, rolls a failed one back, or reduces a
 // deleted service to a tombstone. No host drives a rollout; any host that sees the outcome writes it.
 
-import { withoutRollbackTarget } from './automatic-rollback.ts'
 import { siblingServiceKey } from '../lib/replica-key.ts'
 import type { ReplicaFailure } from '../runtime/replicas/replica-report.ts'
 import { isJob } from '../spec/service/service-spec.ts'
+import { withoutRollbackTarget } from './automatic-rollback.ts'
 import { withStandbyOf } from './custody/protection.ts'
 import { findGroupProgress } from './groups/group-rollout.ts'
 import { hasFailed } from './jobs/run-status.ts'

@@ -2,11 +2,10 @@
 // members and services. It does no I/O. The hosts file, DNS, the proxy and the API are all derived
 // from its snapshots.
 
-import { hasSameTags } from './member.ts'
 import { createFeed } from '../../lib/feed.ts'
 import { matchesAddress } from './address.ts'
 import { type CatalogChange, diffMember } from './change.ts'
-import { type ListedMember, type ParsedMember, parseMember } from './member.ts'
+import { hasSameTags, type ListedMember, type ParsedMember, parseMember } from './member.ts'
 import type { IncompletePorts } from './more-ports.ts'
 import type { Ports } from './node-info.ts'
 import { type CatalogSnapshot, createSnapshot } from './snapshot.ts'

@@ -1,6 +1,6 @@
-import { hasSameTags } from '../../cluster/catalog/member.ts'
 import { classifyChange, type MemberChangeType } from '../../cluster/catalog/change.ts'
 import type { Member } from '../../cluster/catalog/member.ts'
+import { hasSameTags } from '../../cluster/catalog/member.ts'
 import type { CatalogSnapshot } from '../../cluster/catalog/snapshot.ts'
 import { runOnEachChange } from '../../lib/async.ts'
 import type { MemberEvent } from './types.ts'

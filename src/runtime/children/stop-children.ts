@@ -1,6 +1,5 @@
-import { waitAtMost } from '../../lib/time.ts'
 import { isEngineOff } from '../../drivers/docker/errors.ts'
-import { pause } from '../../lib/time.ts'
+import { pause, waitAtMost } from '../../lib/time.ts'
 import type { RuntimeDocker } from '../docker.ts'
 import { isUp, type ObservedContainer, toObservedContainer } from '../observed-container.ts'
 import { DEFAULT_GRACE_S } from '../remove-container.ts'

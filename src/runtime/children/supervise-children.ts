@@ -3,7 +3,7 @@
 import type { FileToWrite } from '../../drivers/docker/api/archive.ts'
 import { isEngineOff } from '../../drivers/docker/errors.ts'
 import { describeError } from '../../lib/errors.ts'
-import { monotonicNow, RESYNC_MS } from '../../lib/time.ts'
+import { monotonicNow, RESYNC_MS, waitAtMost } from '../../lib/time.ts'
 import { isFinalState, type TaskStatus } from '../../spec/task/status.ts'
 import type { ChildSettings } from '../../spec/types.ts'
 import type { RuntimeDocker } from '../docker.ts'
@@ -29,7 +29,6 @@ import { listAwaited, type MissingLookup, nextWaitEnd } from './dependencies.ts'
 import { type ObservedChildren, observeChildren } from './observe-children.ts'
 import { createOrphanSweeper } from './orphans.ts'
 import { stopChildren } from './stop-children.ts'
-import { waitAtMost } from '../../lib/time.ts'
 import { removeChildrenOfSwarmTask } from './swarm-cleanup.ts'
 
 export type SuperviseChildrenOptions = Omit<ChildrenViewOptions, 'now'> & {

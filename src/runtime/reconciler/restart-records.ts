@@ -1,9 +1,9 @@
 // The part of a task's history that belongs to its container, and so outlasts the agent. It is saved
 // as `{ [containerId]: RestartRecord }`.
 
-import { CountSchema } from '../../lib/described-schemas.ts'
 import { isDeepStrictEqual } from 'node:util'
 import * as v from 'valibot'
+import { CountSchema } from '../../lib/described-schemas.ts'
 import { FiniteNumberSchema, readonlyArray } from '../../lib/json-schemas.ts'
 import { readStateFile, salvageEntries, writeStateFile } from '../../lib/state-file.ts'
 import { codeOf } from '../../spec/task/reason-code.ts'

@@ -1,6 +1,7 @@
 // A child of serfnode.yml as parsed, and the parsers of its small values. The keys themselves are
 // in the key table (spec/keys).
 
+import { isHostName } from '../../lib/host-name.ts'
 import type {
   ChildLink,
   ChildMount,
@@ -12,7 +13,6 @@ import type {
   SoftDependency,
 } from '../types.ts'
 import { matching } from '../yaml/scalars.ts'
-import { isHostName } from '../../lib/host-name.ts'
 import { Hint, type Located, scalar } from '../yaml/value-parser.ts'
 import type { RawDependency } from './depends-on.ts'
 import type { EnvFileEntry } from './env-file-key.ts'

@@ -2,6 +2,7 @@
 // defaults, resolves the children and handlers, and reports all problems at once.
 
 import { posix } from 'node:path'
+import { isHostName } from '../../lib/host-name.ts'
 import type { ResolveContext } from '../container/child-environment.ts'
 import { resolveApiSettings } from '../settings/api-settings.ts'
 import { readEnvironment } from '../settings/environment.ts'
@@ -11,7 +12,6 @@ import type { Environment, Settings } from '../types.ts'
 import { createDiagnostics, type Diagnostics } from '../yaml/config-error.ts'
 import { tryReadText } from '../yaml/read-file.ts'
 import { quoteValue } from '../yaml/sanitize.ts'
-import { isHostName } from '../../lib/host-name.ts'
 import { report } from '../yaml/yaml-value.ts'
 import { checkPorts, usesDnsPort } from './check-ports.ts'
 import type { RawChildren } from './children.ts'

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { toServiceSpec } from '../../../src/spec/compose/service-spec.ts'
 import { toLegacySpec } from '../../../src/spec/legacy/shared-network-spec.ts'
-import { requiredCapabilities } from '../../support/required-capabilities.ts'
 import type { ServiceSpec } from '../../../src/spec/service/service-spec.ts'
 import { withCapabilityConstraints } from '../../../src/spec/versions/capabilities.ts'
+import { requiredCapabilities } from '../../support/required-capabilities.ts'
 import { IMAGE, loadProject } from './load-project.ts'
 
 const specOf = async (

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { ComposeProject, ComposeService } from '../../../src/spec/compose/model.ts'
 import { toServiceSpec } from '../../../src/spec/compose/service-spec.ts'
-import { requiredCapabilities } from '../../support/required-capabilities.ts'
 import { withCapabilityConstraints } from '../../../src/spec/versions/capabilities.ts'
+import { requiredCapabilities } from '../../support/required-capabilities.ts'
 
 const image = { id: 'sha256:1', mark: 'mark', arch: 'amd64', volumes: [], ports: [] }
 const COMPLETED = { condition: 'service_completed_successfully', required: true } as const

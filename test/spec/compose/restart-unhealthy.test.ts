@@ -2,10 +2,10 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { ComposeProject } from '../../../src/spec/compose/model.ts'
 import { withUnhealthyRestarts } from '../../../src/spec/compose/restart-policy.ts'
-import { requiredCapabilities } from '../../support/required-capabilities.ts'
 import type { ServiceSpec } from '../../../src/spec/service/service-spec.ts'
 import { withCapabilityConstraints } from '../../../src/spec/versions/capabilities.ts'
 import { spec } from '../../runtime/replicas/fixtures.ts'
+import { requiredCapabilities } from '../../support/required-capabilities.ts'
 
 const NO = { restart: { policy: 'no' } } as const
 

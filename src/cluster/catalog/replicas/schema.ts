@@ -1,9 +1,10 @@
 // The Compose half of the catalog: hosts, services and replicas. Hosts derive it from their records
 // and send it to the other nodes, so the field names are a wire format. Names, addresses and ports
 // end up in DNS and in the proxy's configuration, and are checked for that.
-import { CountSchema } from '../../../lib/described-schemas.ts'
+
 import { isIP } from 'node:net'
 import * as v from 'valibot'
+import { CountSchema } from '../../../lib/described-schemas.ts'
 import { dictionary, readonlyArray, StringListSchema } from '../../../lib/json-schemas.ts'
 
 export const REPLICA_HEALTHS = [
