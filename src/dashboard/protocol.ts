@@ -2,7 +2,7 @@
 
 import type { StatusLevel, TimelineEntry } from '../history/timeline.ts'
 import type { UsageMinute } from '../history/usage.ts'
-import type { NextStep } from '../views/diagnosis/steps.ts'
+import type { NextStep } from '../lib/steps.ts'
 
 export type ActionVerb = 'restart' | 'scale' | 'rollback' | 'drain' | 'undrain'
 

@@ -1,8 +1,8 @@
+import { formatStep } from '../../lib/steps.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import type { Screen, Style } from '../../lib/terminal/screen.ts'
 import { adviseRemoval } from '../../views/diagnosis/host-faults.ts'
 import type { ClusterProblem, Severity } from '../../views/diagnosis/problem.ts'
-import { formatStep } from '../../views/diagnosis/steps.ts'
 import type { HostView } from '../../views/placement-view.ts'
 
 export const severityStyle = (severity: Severity): Style =>

@@ -1,6 +1,6 @@
 import { createContext } from 'preact'
 import { useContext, useRef, useState } from 'preact/hooks'
-import type { NextStep } from '../../views/diagnosis/steps.ts'
+import type { NextStep } from '../../lib/steps.ts'
 import { isPlainCommand, splitCommands } from '../commands.ts'
 import { formatTime, StatusIcon } from './components.tsx'
 

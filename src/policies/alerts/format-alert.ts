@@ -1,10 +1,10 @@
 // The request that each kind of receiver takes. Anything in a problem may come from a log or a label.
 
 import { stripVTControlCharacters } from 'node:util'
+import { listStepLines } from '../../lib/steps.ts'
 import type { AlertReceiver } from '../../spec/service/alert-receivers.ts'
 import type { AlertFormat } from '../../spec/service/policies.ts'
 import type { Fault } from '../../views/diagnosis/problem.ts'
-import { listStepLines } from '../../views/diagnosis/steps.ts'
 import type { AlertRecord } from './alert-records.ts'
 
 export type AlertRequest = { headers: Readonly<Record<string, string>>; body: string }

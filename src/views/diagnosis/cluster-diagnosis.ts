@@ -1,6 +1,7 @@
 // What is wrong in a cluster, with each cause before its symptoms. `ps`, `status`, the dashboard,
 // metrics and alerts all show this diagnosis.
 
+import { withAdvice } from '../../lib/steps.ts'
 import { advisePromotion } from './copy-notes.ts'
 import { findStaleCopies } from './custody-notes.ts'
 import { adviseRemoval, findHostFaults } from './host-faults.ts'
@@ -16,7 +17,6 @@ import {
 } from './problem.ts'
 import { toProblemTitle } from './problem-title.ts'
 import { findServiceFaults } from './service-faults.ts'
-import { withAdvice } from './steps.ts'
 import { findBlockedTakeovers, findPromotions } from './takeover-faults.ts'
 
 /** Critical problems come first. */

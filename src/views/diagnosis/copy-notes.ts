@@ -1,5 +1,6 @@
 // The copies that a service could start on, and what people read about them.
 
+import type { NextStep } from '../../lib/steps.ts'
 import { copyName } from '../../spec/service/volume-copies.ts'
 import type { CopyView, StandbyView } from '../custody-view.ts'
 import { toCopyViews } from '../legacy/standby-copies.ts'
@@ -7,7 +8,6 @@ import type { PlacementView } from '../placement-view.ts'
 import { formatUtc } from '../text/format.ts'
 import { findTakeoverObstacle, nameOfHost, shortVolumeName } from './custody-notes.ts'
 import { isHostReporting } from './replica-diagnosis.ts'
-import type { NextStep } from './steps.ts'
 
 /** The newest comes first. */
 export const listCopies = ({ custody }: PlacementView): readonly CopyView[] =>

@@ -1,3 +1,4 @@
+import type { NextStep } from '../../lib/steps.ts'
 import type { HostView } from '../placement-view.ts'
 import { listOverloads } from '../text/machines.ts'
 import {
@@ -8,7 +9,6 @@ import {
   type LinkedFault,
 } from './problem.ts'
 import { isHostReporting } from './replica-diagnosis.ts'
-import type { NextStep } from './steps.ts'
 
 export const findHostFaults = ({ placement, members }: DiagnosisInput): LinkedFault[] => {
   const hosts = placement.hosts.filter((host) => !isAwayByPlan(host))

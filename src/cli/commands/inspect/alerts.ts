@@ -1,11 +1,12 @@
 import type { ApiBody } from '../../../api/schema/components.ts'
 import { requireHost } from '../../../connect/nodes/find-host.ts'
 import { CommandError } from '../../../lib/command-error.ts'
+import { listStepLines } from '../../../lib/steps.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import type { Screen } from '../../../lib/terminal/screen.ts'
 import { formatAge } from '../../../spec/units.ts'
-import { listStepLines } from '../../../views/diagnosis/steps.ts'
 import { defineCommand, jsonOption } from '../../command.ts'
+import { type CommandContext } from '../../command.ts'
 import { formatProblemLine } from '../../output/problems.ts'
 
 type AlertsView = ApiBody<'Alerts'>
