@@ -24,6 +24,6 @@ export const runCases = async <Item>(
   if (concurrent) figures.push(...(await Promise.all(items.map(tryMeasure))).flat())
   else for (const item of items) figures.push(...(await tryMeasure(item)))
   if (errors.length === 0) return figures
-  const message = errors.map(describeError).join('; ')
+  const message = errors.map((error) => describeError(error)).join('; ')
   throw new PartialFailure(figures, message, { cause: errors[0] })
 }

@@ -2,6 +2,7 @@
 // command that is about one node is forwarded into that node when it is called from outside.
 
 import { CommanderError, Command as Program } from 'commander'
+import { commandPrefix, withAdvisedTarget } from '../connect/clusters/command-prefix.ts'
 import type { Screen } from '../lib/terminal/screen.ts'
 import { VERSION } from '../lib/version.ts'
 import { formatError } from '../operations/format-error.ts'
@@ -38,6 +39,7 @@ export const runCli = async (
   const { out, signal, inNode } = processContext
   let { err } = processContext
   let isCompose = args[0] === 'compose'
+  let prefix: string | undefined
   let aim: AimAdvice = (text) => text
   try {
     const metadata = findPluginMetadata(args)
@@ -68,6 +70,8 @@ export const runCli = async (
       { ...processContext, env, err },
       isDockerCompose,
     )
+    target.engine = await withAdvisedTarget(target.engine, env)
+    prefix = commandPrefix(target)
     aim = await createAimAdvice({ ...target, env })
     return await dispatch({ session, aim }, output, {
       ...processContext,
@@ -81,7 +85,7 @@ export const runCli = async (
     // Commander has already printed its message.
     if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : isCompose ? 1 : 2
     if (signal.aborted) return 130
-    printError(aim(formatError(error, err).join('\n')), err)
+    printError(aim(formatError(error, err, prefix).join('\n')), err)
     return isCompose ? 1 : toExitCode(error)
   }
 }

@@ -18,7 +18,11 @@ export type ClusterSession = {
 /** Where a command runs, and which engine it is for. Connections are opened on first use. */
 export type ConnectContext = {
   /** The options that choose the engine. With `cluster`, it is that of an arbitrary host. */
-  engine: EngineChoice & { cluster?: ClusterSession }
+  engine: EngineChoice & {
+    cluster?: ClusterSession
+    /** The options that advice needs, if the user gave none. */
+    advised?: EngineChoice
+  }
   env: NodeJS.ProcessEnv
   /** For progress and warnings. */
   err: Screen

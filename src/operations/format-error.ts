@@ -1,5 +1,6 @@
 import { findEngineHint, isDiskFull } from '../drivers/docker/diagnose.ts'
 import { describeError, SerfnodeError } from '../lib/errors.ts'
+import { formatSteps } from '../lib/steps.ts'
 import { printableLines } from '../lib/terminal/printable.ts'
 import type { Screen } from '../lib/terminal/screen.ts'
 import { ConfigError } from '../spec/yaml/config-error.ts'
@@ -12,13 +13,14 @@ const HINTS_BY_CODE: Record<string, string> = {
     'the Docker engine is busy or hangs; check it with: docker info; in a cluster, serfnode ps on another host shows what still runs here',
 }
 
-const findHint = (error: unknown): string | undefined => {
+const findHint = (error: unknown, prefix: string | undefined): string | undefined => {
   const engineHint = findEngineHint(error)
   if (isDiskFull(error)) return engineHint
   for (let cause = error; cause instanceof Error; cause = cause.cause) {
     if (!(cause instanceof SerfnodeError)) continue
     const hint = cause.facts['hint'] ?? engineHint ?? HINTS_BY_CODE[`${cause.name} ${cause.code}`]
     if (typeof hint === 'string') return hint
+    if (Array.isArray(hint)) return formatSteps(hint, prefix)
   }
   return undefined
 }
@@ -30,10 +32,14 @@ const isBug = (error: unknown): error is Error => error instanceof Error && !('c
  * The lines to print for an error: its chain of causes, then a hint if there is one. A ConfigError
  * has one line per problem, starting with FILE:LINE:COLUMN so that editors can jump to it.
  */
-export const formatError = (error: unknown, { paint }: Pick<Screen, 'paint'>): string[] => {
+export const formatError = (
+  error: unknown,
+  { paint }: Pick<Screen, 'paint'>,
+  commandPrefix?: string,
+): string[] => {
   if (error instanceof ConfigError) return printableLines(error.message).split('\n')
-  const causes = `${paint('red', 'error:')} ${printableLines(describeError(error))}`
-  const hint = findHint(error)
+  const causes = `${paint('red', 'error:')} ${printableLines(describeError(error, commandPrefix))}`
+  const hint = findHint(error, commandPrefix)
   return [
     causes,
     ...(hint === undefined ? [] : [printableLines(hint)]),

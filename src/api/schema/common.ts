@@ -1,5 +1,6 @@
 import * as v from 'valibot'
 import { CountSchema, described, describedString } from '../../lib/described-schemas.ts'
+import { StepsSchema } from '../../views/schema/problem.ts'
 
 export const IndexSchema = describedString('Send it as `watch` to wait for the next change.')
 
@@ -11,6 +12,8 @@ export const ProblemSchema = described(
     status: CountSchema,
     detail: v.string(),
     code: describedString('A stable, machine-readable code.'),
+    cause: v.optional(describedString('`detail` without the advice that is in `steps`.')),
+    steps: StepsSchema,
     reason_code: v.optional(describedString('Why a promotion is refused, such as `no-majority`.')),
   }),
   'Problem details (RFC 9457).',

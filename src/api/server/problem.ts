@@ -1,4 +1,4 @@
-import { describeError, SerfnodeError } from '../../lib/errors.ts'
+import { describeError, SerfnodeError, toAdvice } from '../../lib/errors.ts'
 import type { ApiBody } from '../schema/components.ts'
 import { HTTP_ERRORS, HttpError } from './http-error.ts'
 import { json, PROBLEM_TYPE, type RouteResponse } from './route.ts'
@@ -40,7 +40,11 @@ export const toProblem = (error: unknown): ProblemDetails => {
   const [status, title] = known ?? (error.retryable ? UNAVAILABLE : FAILED)
   // A query filter is part of the body, so clients get the code for an invalid body.
   const code = error.code === 'filter' ? 'json' : error.code
-  const problem = createProblem(status, title, code, describeError(error))
+  const { text: cause, steps } = toAdvice(error)
+  const problem = {
+    ...createProblem(status, title, code, describeError(error)),
+    ...(steps.length > 0 && { cause, steps: [...steps] }),
+  }
   const { reason_code } = error.facts
   return typeof reason_code === 'string' ? { ...problem, reason_code } : problem
 }

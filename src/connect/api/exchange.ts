@@ -1,6 +1,8 @@
 // One request over a link: its deadline, the decoding of its response, and its failure.
+
 import { splitStream } from '../../api/client/stream-parsing.ts'
 import { describeError, SerfnodeError } from '../../lib/errors.ts'
+import type { NextStep } from '../../lib/steps.ts'
 import { hasApiCode, NodeError, noAnswer } from './node-error.ts'
 import type { LinkRequest, NodeLink } from './node-link.ts'
 
@@ -69,15 +71,21 @@ const readProblem = async (status: number, body: AsyncIterable<Buffer>): Promise
   const {
     code = 'unknown',
     detail = `status ${status}`,
+    cause = detail,
+    steps,
     reason_code,
   }: Record<string, unknown> = { ...problem }
   return new NodeError({
     status,
     code: String(code),
-    detail: String(detail),
+    detail: String(cause),
+    ...(Array.isArray(steps) && { steps: steps.filter(isStep) }),
     ...(typeof reason_code === 'string' && { reason_code }),
   })
 }
+
+const isStep = (step: Partial<NextStep> | null): step is NextStep =>
+  typeof step?.text === 'string' && typeof (step.command ?? '') === 'string'
 
 async function* readObjects(body: AsyncIterable<Buffer>) {
   for await (const line of splitStream(decode(body), '\n')) if (line) yield parseObject(line)

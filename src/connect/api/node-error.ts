@@ -1,15 +1,22 @@
-import { CommandError, type CommandErrorCode } from '../../lib/command-error.ts'
+import { CommandError, type CommandErrorCode, type Hint } from '../../lib/command-error.ts'
+import type { NextStep } from '../../lib/steps.ts'
 
 /**
- * Why a request has failed. Its fields are those of the API's problem details. Without a
+ * Why a request has failed. Its fields are those of the API's problem details, but `detail` has no advice. Without a
  * usable response the status is 0, and the code one of:
  *
  * - `agent-down`: nothing accepted the connection, so the request was not sent
  * - `lost`, `timeout`, `malformed`: it may have been carried out
  */
-export type RequestFailure = { status: number; code: string; detail: string; reason_code?: string }
+export type RequestFailure = {
+  status: number
+  code: string
+  detail: string
+  steps?: readonly NextStep[]
+  reason_code?: string
+}
 
-export type Explanation = { message: string; code?: CommandErrorCode; hint?: string }
+export type Explanation = { message: string; code?: CommandErrorCode; hint?: Hint }
 
 /** A failed request to the API of a node. */
 export class NodeError extends CommandError {
@@ -19,7 +26,7 @@ export class NodeError extends CommandError {
     failure: RequestFailure,
     { message, code = 'failed', hint }: Explanation = { message: failure.detail },
   ) {
-    super(code, message, { hint })
+    super(code, message, { hint, steps: failure.steps })
     this.failure = failure
   }
 }

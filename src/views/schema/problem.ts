@@ -5,8 +5,13 @@ import { described, describedString } from '../../lib/described-schemas.ts'
 const StepSchema = v.strictObject({
   text: describedString('What to do, or what `command` is for.'),
   command: v.optional(v.string()),
+  is_local: v.optional(described(v.boolean(), '`command` is for the machine that `text` names.')),
   warning: v.optional(describedString('What this step gives up.')),
 })
+
+export const StepsSchema = v.optional(
+  described(v.array(StepSchema), 'What to do next. The safest comes first.'),
+)
 
 const faultEntries = {
   id: describedString('Stays the same for as long as the problem lasts.'),
@@ -19,7 +24,7 @@ const faultEntries = {
   summary: v.string(),
   detail: v.optional(describedString('May quote a log.')),
   advice: v.optional(describedString('All of `steps` on one line.')),
-  steps: v.optional(described(v.array(StepSchema), 'What to do next. The safest comes first.')),
+  steps: StepsSchema,
   host: v.optional(describedString('The id of the host that it is about.')),
   project: v.optional(v.string()),
   service: v.optional(v.string()),
