@@ -1,7 +1,7 @@
 // Routes and `acme_dns` in the plan of an `up`, without their secrets. Pure.
 import { stableHash } from '../lib/hash.ts'
 import type { AcmeDns } from '../spec/ingress/acme-dns.ts'
-import { type Route, routeUrl } from '../spec/ingress/routes.ts'
+import { describeRouteKeys, type Route, routeUrl } from '../spec/ingress/routes.ts'
 import type { SettingView } from './setting-view.ts'
 
 /** In a dry run, it stands for the port of an image that is yet to be pulled or built. */
@@ -27,14 +27,8 @@ export const listRouteSettings = (
 const describeRoute = (route: NamedRoute): string =>
   [
     route.port === PENDING_PORT ? `to ${route.service}` : `to ${route.service}:${route.port}`,
-    route.strip_path && 'strip_path',
-    route.redirect_from && `redirect_from ${route.redirect_from.join(' ')}`,
-    route.users && 'basic_auth',
-    route.allow && `allow ${route.allow.join(' ')}`,
-    route.certificate && 'own certificate',
-  ]
-    .filter(Boolean)
-    .join(', ')
+    ...describeRouteKeys(route),
+  ].join(', ')
 
 const toDnsSetting = ({ provider, environment, image, resolvers }: AcmeDns): SettingView => ({
   kind: 'acme_dns',

@@ -1,5 +1,5 @@
 import { recordReceiverError } from '../../policies/alerts/alert-records.ts'
-import { readAlertSettings } from '../../policies/alerts/alert-settings.ts'
+import { listSkippedReceivers, readAlertSettings } from '../../policies/alerts/alert-settings.ts'
 import { toAlertsView } from '../../policies/alerts/alert-view.ts'
 import { type AlertDelivery, createAlerter } from '../../policies/alerts/alerter.ts'
 import {
@@ -50,14 +50,15 @@ export const createHostAlerts = (context: PolicyContext) => {
     },
     list: (view: ClusterView) => toAlertsView(table, receivers(view), problems()),
     test: (view: ClusterView) =>
-      Promise.all(
-        receivers(view).map(async ({ id, url, format, name, projects }) => {
+      Promise.all([
+        ...receivers(view).map(async ({ id, url, format, name, projects }) => {
           const payload = toTestPayload(toOrigin(view), table.now())
           const request = format === 'heartbeat' ? undefined : formatAlert(format, payload)
           const error = await sendAlert(url, request, limits)
           recordReceiverError(table, id, error && `from ${payload.sender}: ${error}`)
           return { name, projects, error }
         }),
-      ),
+        ...listSkippedReceivers(table),
+      ]),
   }
 }

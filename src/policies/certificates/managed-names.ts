@@ -12,6 +12,7 @@ import { isExposed, type SecretIdentity } from '../../scheduler/ingress/exposed-
 import { readLocalRoot } from '../../scheduler/ingress/local-authority.ts'
 import { readRoutes } from '../../scheduler/ingress/routes.ts'
 import { readIngressSettings } from '../../scheduler/ingress/settings.ts'
+import { acmeDnsCodec } from '../../scheduler/records/kinds.ts'
 import type { ClusterState } from '../../scheduler/state.ts'
 import type { OrderMethod } from './limits.ts'
 
@@ -35,8 +36,9 @@ export const listManagedNames = (
   const settings = stableHash([acmeCa, acmeEmail])
   return listHttpsNames(table, readRoutes(table, state), table.now()).flatMap(
     ({ route, ...name }) => {
-      if (route.certificate) return []
       const dns = readAcmeDns(table, route.project)
+      // A host of the later version orders for what this one does not understand.
+      if (route.certificate || route.unknown || (dns && acmeDnsCodec.findUnknown(dns))) return []
       const setup = dns ? stableHash([settings, dns]) : settings
       const method = name.issuer === LOCAL_ISSUER ? 'local' : dns ? 'dns-01' : 'http-01'
       const current = name.issued.find(

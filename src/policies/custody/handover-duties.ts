@@ -2,8 +2,9 @@
 
 import { findOpenHandover, isDoneOn } from '../../scheduler/custody/handovers.ts'
 import type { DataVolume, Handover } from '../../scheduler/custody/records.ts'
+import { SchedulerError } from '../../scheduler/desired-state.ts'
 import { updateRecord } from '../../scheduler/records/define-record.ts'
-import { handoverDoneCodec, volumeCodec } from '../../scheduler/records/kinds.ts'
+import { handoverCodec, handoverDoneCodec, volumeCodec } from '../../scheduler/records/kinds.ts'
 import { volumeKey } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import { type CustodyContext, untilStopped } from './custody-context.ts'
@@ -27,6 +28,11 @@ export const performDuty = async (
   signal: AbortSignal,
 ): Promise<void> => {
   const { self, table, driver } = context
+  const unknown = handoverCodec.findUnknown(handover)
+  if (unknown) {
+    const message = `this host's Serfnode is too old for ${unknown} of the handover; run: serfnode upgrade`
+    throw new SchedulerError('conflict', message)
+  }
   const isHolder = handover.to === self
   // Otherwise a power cut would leave renamed volumes, and no record of why.
   await table.save()

@@ -5,6 +5,8 @@ import type { TableEntry } from '../../../src/cluster/store/entry.ts'
 import { createTable, type Table } from '../../../src/cluster/store/table.ts'
 import { listRefused, renderProxyBundle } from '../../../src/network/ingress/render-bundle.ts'
 import { toAlertsView } from '../../../src/policies/alerts/alert-view.ts'
+import { listManagedNames } from '../../../src/policies/certificates/managed-names.ts'
+import { performDuty } from '../../../src/policies/custody/handover-duties.ts'
 import { previewRoutes } from '../../../src/scheduler/ingress/route-edits.ts'
 import { readRoutes } from '../../../src/scheduler/ingress/routes.ts'
 import { getRecord, type RecordCodec } from '../../../src/scheduler/records/define-record.ts'
@@ -160,7 +162,8 @@ const fromLaterVersion = (entry: TableEntry, path: string, value: unknown = 'fut
 /** All records, as they arrive from a peer. */
 const tableWith = (entry: TableEntry): Table => {
   const table = createTable({ by: 'h2', incarnation: '1', now: () => entry.epoch })
-  table.merge([...ENTRIES.filter(({ key }) => key !== entry.key), entry])
+  table.merge([...ENTRIES, sampleOf('routeCodec')].map((each) => ({ ...each, epoch: 1 })).reverse())
+  table.merge([entry])
   return table
 }
 
@@ -181,7 +184,10 @@ const renderRoutesOf = (table: Table) => {
   return { bundle: renderProxyBundle(input), refused: listRefused(input) }
 }
 
-const OBSERVERS: Record<string, (observed: Observed) => void> = {
+const listOrderable = (table: Table): string[] =>
+  listManagedNames(table, createStateDecoder()(table.records())).map(({ name }) => name)
+
+const OBSERVERS: Record<string, (observed: Observed) => unknown> = {
   ignore: isReadWhole,
   constrain: isReadWhole,
   withhold: ({ read }) => assert.equal(read, undefined),
@@ -189,9 +195,12 @@ const OBSERVERS: Record<string, (observed: Observed) => void> = {
     if (observed.path === 'state') assert.ok(isLost(observed.read as never))
     else isReadWhole(observed)
   },
-  refuse: (observed) => {
+  refuse: async (observed) => {
+    const { kind, table, read } = observed
     isReadWhole(observed)
-    assert.ok(observed.kind.findUnknown(observed.read))
+    if (kind === kinds.acmeDnsCodec) return assert.deepEqual(listOrderable(table), [])
+    const duty = { handover: read, volumes: [] }
+    await assert.rejects(performDuty({} as never, duty as never, AbortSignal.abort()), /too old/)
   },
   skipItemsOf: ({ kind, table, stored, read, path }) => {
     const itemsOf = (record: unknown): unknown[] =>
@@ -214,14 +223,18 @@ const OBSERVERS: Record<string, (observed: Observed) => void> = {
     const isUnknown = markItems(path)
     assert.deepEqual([!bundle.includes('10.0.0.2:81'), !bundle.includes('10.0.0.2:80')], isUnknown)
     assert.match(bundle, /return status 503/)
+    assert.deepEqual(listOrderable(table), isUnknown[1] ? [] : ['c.test'])
     assert.equal(refused.length, isUnknown.filter(Boolean).length)
-    assert.match(refused[0]!, /^a route of [ac].test answers 503, .*too old for its "(future|scheme)"/)
+    assert.match(
+      refused[0]!,
+      /^a route of [ac].test answers 503, .*too old for its "(future|scheme)"/,
+    )
   },
 }
 
 describe('a host that gets a record with an unknown key or value', () => {
   for (const [name, kind] of KINDS) {
-    test(`keeps it, and does what ${kind.prefix} declares`, () => {
+    test(`keeps it, and does what ${kind.prefix} declares`, async () => {
       const sample = sampleOf(name)
       const { rule, values = [] } = SAMPLES[name]
       const { onUnknown, prefix } = kind
@@ -234,7 +247,7 @@ describe('a host that gets a record with an unknown key or value', () => {
         const stored = structuredClone(entry.value)
         const table = tableWith(entry)
         const read = getRecord(table, kind, entry.key.slice(prefix.length))
-        OBSERVERS[rule]!({ kind, table, stored, read, path })
+        await OBSERVERS[rule]!({ kind, table, stored, read, path })
         const all = table.all()
         assert.equal(keepUsableEntries(all, true), all, `${path} counts as damage`)
         assert.deepEqual(table.since().records.at(-1)?.value, stored, path)
