@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { parseSshAddress } from '../../../src/cli/commands/cluster/host-add.ts'
+import { NodeError } from '../../../src/connect/api/node-error.ts'
 import type { Docker } from '../../../src/drivers/docker/client.ts'
 import { fakeBridge } from '../../connect/fake-bridge.ts'
 import { container, fakeEngine, id } from '../../connect/fake-engine.ts'
@@ -65,6 +66,9 @@ const run = async (...argv: string[]) => {
     }),
     version: async () => ({}),
     execStream: fakeBridge(({ method, path, body }) => {
+      // As a node of 1.0.0 answers.
+      if (path === '/v1/settings')
+        throw new NodeError({ status: 404, code: 'no-route', detail: '' })
       if (method === 'POST') posts.push(`${path} ${body}`)
       return RESPONSES[path.replace(/\?.*/, '')]
     }),
