@@ -6,7 +6,6 @@ import { printable } from '../../../lib/terminal/printable.ts'
 import type { Screen } from '../../../lib/terminal/screen.ts'
 import { formatAge } from '../../../spec/units.ts'
 import { defineCommand, jsonOption } from '../../command.ts'
-import { type CommandContext } from '../../command.ts'
 import { formatProblemLine } from '../../output/problems.ts'
 
 type AlertsView = ApiBody<'Alerts'>
