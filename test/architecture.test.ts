@@ -59,6 +59,13 @@ const OPENS_TRANSPORT =
 const CHANGES_ENGINE =
   /\.(create|start|stop|kill|restart|rename|remove)(Container|Volume|Network|Image)\(/
 
+/** A question about the version of a host. Comparing two builds, as `upgrade` does, is none. */
+const VERSION_CHECK =
+  /\b(isOlderThan|refuseOlderHosts|findOldHosts|advertisedCapabilities|capabilityLabel)\(|\b(host|own|self|each)\.capabilities\b/g
+const MAX_VERSION_CHECKS = 15
+const LEGACY_HEADER =
+  /^(?:#!.*\n)?(?:\/\/|#) Up to (1\.0\.0|1\.1\.0|1\.9\.4), for (running hosts|stored data)/
+
 const sourceFiles = (folder: string): string[] =>
   readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' }).filter((file) =>
     /\.tsx?$/.test(file),
@@ -165,6 +172,23 @@ describe('the architecture', () => {
   test('leaves it to operations/ to change an engine for a command', () => {
     assert.deepEqual(findMatches(['cli', 'dashboard'], CHANGES_ENGINE), [])
     assert.notDeepEqual(findMatches(['operations'], CHANGES_ENGINE), [])
+  })
+
+  test(`has at most ${MAX_VERSION_CHECKS} version checks outside the folders legacy/`, () => {
+    const checks = sources
+      .filter((file) => !file.includes('/legacy/') && !file.startsWith('spec/versions/'))
+      .flatMap((file) => (readSource(file).match(VERSION_CHECK) ?? []).map(() => file))
+    assert.ok(checks.includes('operations/up/guards/newer-keys.ts'))
+    assert.ok(checks.length <= MAX_VERSION_CHECKS, checks.join('\n'))
+  })
+
+  test('begins each file in legacy/ with the last released version that needs it, and what for', () => {
+    const legacy = sources.filter((file) => file.includes('/legacy/'))
+    assert.notDeepEqual(legacy, [])
+    assert.deepEqual(
+      legacy.filter((file) => !LEGACY_HEADER.test(readSource(file))),
+      [],
+    )
   })
 
   test('keeps the outputs of the catalog independent of each other', () => {
