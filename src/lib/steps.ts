@@ -32,9 +32,9 @@ export const formatStep = (step: NextStep, prefix = PROGRAM): string => {
 export const formatSteps = (steps: readonly NextStep[], prefix?: string): string =>
   steps.map((step) => formatStep(step, prefix)).join('; ')
 
-/** On one line: `h1 is away; if it is gone for good: serfnode host rm h1`. */
+/** On one line, unless the text ends its own: `h1 is away; if it is gone for good: serfnode host rm h1`. */
 export const formatAdvice = ({ text, steps = [] }: Advice, prefix?: string): string =>
-  steps.length > 0 ? `${text}; ${formatSteps(steps, prefix)}` : text
+  steps.length > 0 ? `${text}${text.endsWith('\n') ? '' : '; '}${formatSteps(steps, prefix)}` : text
 
 type Advised = { steps?: readonly NextStep[] | undefined; advice?: string | undefined }
 

@@ -1,6 +1,6 @@
 import { findEngineHint, isDiskFull } from '../drivers/docker/diagnose.ts'
+import { CommandError, formatHint } from '../lib/command-error.ts'
 import { describeError, SerfnodeError } from '../lib/errors.ts'
-import { formatSteps } from '../lib/steps.ts'
 import { printableLines } from '../lib/terminal/printable.ts'
 import type { Screen } from '../lib/terminal/screen.ts'
 import { ConfigError } from '../spec/yaml/config-error.ts'
@@ -17,10 +17,10 @@ const findHint = (error: unknown, prefix: string | undefined): string | undefine
   const engineHint = findEngineHint(error)
   if (isDiskFull(error)) return engineHint
   for (let cause = error; cause instanceof Error; cause = cause.cause) {
+    if (cause instanceof CommandError && cause.hint) return formatHint(cause.hint, prefix)
     if (!(cause instanceof SerfnodeError)) continue
     const hint = cause.facts['hint'] ?? engineHint ?? HINTS_BY_CODE[`${cause.name} ${cause.code}`]
     if (typeof hint === 'string') return hint
-    if (Array.isArray(hint)) return formatSteps(hint, prefix)
   }
   return undefined
 }
@@ -37,7 +37,7 @@ export const formatError = (
   { paint }: Pick<Screen, 'paint'>,
   commandPrefix?: string,
 ): string[] => {
-  if (error instanceof ConfigError) return printableLines(error.message).split('\n')
+  if (error instanceof ConfigError) return printableLines(error.format(commandPrefix)).split('\n')
   const causes = `${paint('red', 'error:')} ${printableLines(describeError(error, commandPrefix))}`
   const hint = findHint(error, commandPrefix)
   return [

@@ -1,8 +1,15 @@
 import { SerfnodeError } from '../../lib/errors.ts'
+import { formatAdvice, type NextStep } from '../../lib/steps.ts'
 import { sanitize } from './sanitize.ts'
 
 /** A configuration error and its location. `file` is `environment` for environment variables. */
-export type ConfigProblem = { file: string; line?: number; column?: number; message: string }
+export type ConfigProblem = {
+  file: string
+  line?: number
+  column?: number
+  message: string
+  steps?: readonly NextStep[] | undefined
+}
 
 const MAX_SHOWN = 10
 const MAX_COLLECTED = 1000
@@ -13,16 +20,32 @@ const MAX_COLLECTED = 1000
  */
 export class ConfigError extends SerfnodeError<'config'> {
   readonly problems: readonly ConfigProblem[]
+  readonly #count: number
 
   constructor(problems: readonly ConfigProblem[]) {
     const shown = [...problems].sort(byLocation).slice(0, MAX_SHOWN)
-    const rest = problems.length - shown.length
-    const lines = shown.map(formatProblem)
-    if (rest > 0)
-      lines.push(`and ${rest}${problems.length >= MAX_COLLECTED ? ' or more' : ''} others`)
-    super('config', lines.join('\n'), { facts: { problems: shown } })
+    super('config', formatProblems(shown, problems.length), { facts: { problems: shown } })
     this.problems = shown
+    this.#count = problems.length
   }
+
+  /** The message, with the commands of its steps for the cluster that `commandPrefix` chooses. */
+  format(commandPrefix?: string): string {
+    return formatProblems(this.problems, this.#count, commandPrefix)
+  }
+}
+
+const formatProblems = (
+  shown: readonly ConfigProblem[],
+  count: number,
+  prefix?: string,
+): string => {
+  const lines = shown.map((it) =>
+    formatAdvice({ text: formatProblem(it), steps: it.steps }, prefix),
+  )
+  const rest = count - shown.length
+  if (rest > 0) lines.push(`and ${rest}${count >= MAX_COLLECTED ? ' or more' : ''} others`)
+  return lines.join('\n')
 }
 
 /**

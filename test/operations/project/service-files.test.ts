@@ -9,8 +9,8 @@ import {
 } from '../../../src/operations/project/service-files.ts'
 import type { ComposeService } from '../../../src/spec/compose/model.ts'
 import { toServiceSpec } from '../../../src/spec/compose/service-spec.ts'
-import { requiredCapabilities } from '../../support/required-capabilities.ts'
 import { withCapabilityConstraints } from '../../../src/spec/versions/capabilities.ts'
+import { requiredCapabilities } from '../../support/required-capabilities.ts'
 
 const MIB = 1024 * 1024
 

@@ -9,9 +9,9 @@ import {
   readTemplates,
 } from '../../../src/operations/up/project-code.ts'
 import { toServiceSpec } from '../../../src/spec/compose/service-spec.ts'
-import { requiredCapabilities } from '../../support/required-capabilities.ts'
 import { withCapabilityConstraints } from '../../../src/spec/versions/capabilities.ts'
 import { IMAGE, loadProject } from '../../spec/compose/load-project.ts'
+import { requiredCapabilities } from '../../support/required-capabilities.ts'
 
 const folder = await mkdtemp(join(tmpdir(), 'project-code-'))
 after(() => rm(folder, { recursive: true }))

@@ -1,4 +1,5 @@
 import { Pair, Scalar, YAMLMap, YAMLSeq } from 'yaml'
+import type { NextStep } from '../../../lib/steps.ts'
 import type { ConfigProblem, Diagnostics } from '../../yaml/config-error.ts'
 import type { YamlValue } from '../../yaml/yaml-value.ts'
 import { type ComposeValue, isList, isMapping, type KeyPath } from '../compose-value.ts'
@@ -15,18 +16,22 @@ export type ParseContext = {
 }
 
 /** What is wrong with the value at `path`. */
-export type Finding = { path: KeyPath; message: string }
+export type Finding = { path: KeyPath; message: string; steps?: readonly NextStep[] | undefined }
 
 export const findIf = (isWrong: unknown, path: KeyPath, message: string): Finding[] =>
   isWrong ? [{ path, message }] : []
 
 /** Puts `prefix` before the paths of findings. */
 export const under = (prefix: KeyPath, findings: readonly Finding[]): Finding[] =>
-  findings.map(({ path, message }) => ({ path: [...prefix, ...path], message }))
+  findings.map((finding) => ({ ...finding, path: [...prefix, ...finding.path] }))
 
-export const locateFinding = ({ path, message }: Finding, locate: Locator): ConfigProblem => ({
+export const locateFinding = (
+  { path, message, steps }: Finding,
+  locate: Locator,
+): ConfigProblem => ({
   ...locate(path),
   message: `${path.join('.')}: ${message}`,
+  ...(steps && { steps }),
 })
 
 /**
