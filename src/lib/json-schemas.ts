@@ -38,3 +38,15 @@ const MAX_TIME_MS = 8e15
 
 /** In Unix ms. */
 export const UnixTimeSchema = v.pipe(v.number(), v.gtValue(-MAX_TIME_MS), v.ltValue(MAX_TIME_MS))
+
+/** The `NextStep`s beside a sentence in a record or a file. */
+export const StoredStepsSchema = v.optional(
+  readonlyArray(
+    v.object({
+      text: v.string(),
+      command: v.optional(v.string()),
+      is_local: v.optional(v.boolean()),
+      warning: v.optional(v.string()),
+    }),
+  ),
+)

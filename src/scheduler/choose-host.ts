@@ -33,7 +33,7 @@ import {
   type HostScore,
   rankHostsForSlot,
 } from './scoring.ts'
-import { buildSlots, type Slot } from './slots.ts'
+import { buildSlots, type Slot, toBlocked } from './slots.ts'
 import { type ClusterState, hostName } from './state.ts'
 import { explainLostVolumes, explainOrphans } from './volumes/lost-volumes.ts'
 
@@ -66,11 +66,11 @@ export const placeReplicas = (state: ClusterState, liveness: LivenessMap): Slot[
   for (const slot of slots) {
     keepIfRejectedEverywhere(slot)
     const engineWait = slot.blocked === undefined && explainEngineWait(slot, context)
-    if (engineWait) slot.blocked = engineWait
+    if (engineWait) Object.assign(slot, toBlocked(engineWait))
     const hold = explainDataHold(slot, context)
-    if (hold !== undefined) slot.blocked = hold
+    if (hold !== undefined) Object.assign(slot, toBlocked(hold))
     const loss = explainLostVolumes(slot, state, liveness)
-    if (loss !== undefined) Object.assign(slot, { blocked: loss, lacksVolume: true })
+    if (loss !== undefined) Object.assign(slot, toBlocked(loss), { lacksVolume: true })
     returnToOrigin(slot, context, (hostId) => canMoveTo(slot, hostId, context))
   }
   return slots
@@ -84,6 +84,7 @@ const keepIfRejectedEverywhere = (slot: Slot): void => {
   slot.owner = kept
   slot.claimants = slot.claimants.map((claimant) => (claimant === owner ? kept : claimant))
   delete slot.blocked
+  delete slot.steps
 }
 
 const toUnit = (slot: Slot): PlacementUnit => ({
@@ -105,7 +106,7 @@ const chooseHost = (unit: PlacementUnit, context: PlacementContext): HostChoice 
   const [loss] = members.flatMap(
     ({ key, service }) => explainOrphans(state, key, service.spec) ?? [],
   )
-  if (loss) return { blocked: loss }
+  if (loss) return toBlocked(loss)
 
   const dataParts = members.flatMap((member) => locateData(member, context))
   const dataHosts = intersect(dataParts)
@@ -169,7 +170,7 @@ const checkUnitRejections = ({ movable }: PlacementUnit, hostId: string, state: 
 const awaitHosts = (hostIds: readonly string[], context: PlacementContext): HostChoice => {
   const [first] = hostIds
   const isHopeless = first !== undefined && hostIds.every((id) => hasLastingFault(id, context))
-  return isHopeless ? { blocked: describeEngineWait(first, context) } : {}
+  return isHopeless ? toBlocked(describeEngineWait(first, context)) : {}
 }
 
 const needsHost = ({ owner, run }: Slot, liveness: LivenessMap): boolean =>
@@ -264,7 +265,7 @@ const explainChoice = ({ globalHost, service, group }: Slot, facts: ChoiceFacts)
   const { best, runnerUp, dataHosts, volumeHome, preferred } = facts
   if (globalHost) return 'one replica per host'
   if (dataHosts.length > 0) return `${group ? 'the data of its group' : 'its data'} is there`
-  if (best.hostId === volumeHome) return 'its data stays where serfnode up was called'
+  if (best.hostId === volumeHome) return 'its data stays where up was called'
   if (best.hostId === preferred) {
     return group ? 'the services that it shares namespaces with are there' : 'moved by rebalance'
   }

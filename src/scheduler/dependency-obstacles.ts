@@ -1,30 +1,41 @@
 // Why a dependency will not meet its condition without a user, and what the user can do about it.
+
+import type { Advice, NextStep } from '../lib/steps.ts'
+import { shellQuote } from '../lib/strings.ts'
 import type { ReplicaReport } from '../runtime/replicas/replica-report.ts'
 import type { ServiceDependency } from '../spec/service/service-spec.ts'
 import type { RunState } from './jobs/run-status.ts'
 import { currentFailure, currentReport, isWithoutHost, type Slot } from './slots.ts'
 
-/** Each text follows the name of the dependency, which is also the argument. */
+/** The fact follows the name of the dependency, and so does the step's command. */
+type ObstacleText = readonly [fact: string, step?: NextStep]
+
+const SEE_WHY = { text: 'see why with', command: 'serfnode explain' }
+const SEE = { ...SEE_WHY, text: 'see' }
+
 const OBSTACLES = {
-  absent: () => 'is not deployed',
-  'scaled-to-zero': () => 'has no replicas',
-  failed: (name) => `failed; see why with: serfnode logs ${name}`,
-  interrupted: (name) => `was interrupted; to run it again: serfnode up ${name}`,
-  unknown: (name) => `has an unknown outcome; see: serfnode explain ${name}`,
-  unplaced: (name) => `has no host; see why with: serfnode explain ${name}`,
-  'lacks-volume': (name) => `waits for a volume that is gone; see: serfnode explain ${name}`,
-  stopped: (name) => `is stopped; to start it: serfnode start ${name}`,
-  paused: () => 'is paused; resume its container with: docker unpause',
-  'always-restarted': () => 'is always restarted, so it never completes; give it restart: "no"',
-  'cannot-start': (name) => `cannot start either; see why with: serfnode explain ${name}`,
-  cycle: () => 'is part of a dependency cycle; remove one depends_on',
-} satisfies Record<string, (name: string) => string>
+  absent: ['is not deployed'],
+  'scaled-to-zero': ['has no replicas'],
+  failed: ['failed', { text: 'see why with', command: 'serfnode logs' }],
+  interrupted: ['was interrupted', { text: 'to run it again', command: 'serfnode up' }],
+  unknown: ['has an unknown outcome', SEE],
+  unplaced: ['has no host', SEE_WHY],
+  'lacks-volume': ['waits for a volume that is gone', SEE],
+  stopped: ['is stopped', { text: 'to start it', command: 'serfnode start' }],
+  paused: ['is paused; resume its container with: docker unpause'],
+  'always-restarted': ['is always restarted, so it never completes; give it restart: "no"'],
+  'cannot-start': ['cannot start either', SEE_WHY],
+  cycle: ['is part of a dependency cycle; remove one depends_on'],
+} satisfies Record<string, ObstacleText>
 
 export type Obstacle = keyof typeof OBSTACLES
 
 /** `db is stopped; to start it: serfnode start db`. */
-export const describeObstacle = (service: string, obstacle: Obstacle): string =>
-  `${service} ${OBSTACLES[obstacle](service)}`
+export const describeObstacle = (service: string, obstacle: Obstacle): Advice => {
+  const [fact, step]: ObstacleText = OBSTACLES[obstacle]
+  const steps = step && [{ ...step, command: `${step.command} ${shellQuote(service)}` }]
+  return { text: `${service} ${fact}`, steps }
+}
 
 const RUN_OBSTACLES: Partial<Record<RunState, Obstacle>> = {
   failed: 'failed',

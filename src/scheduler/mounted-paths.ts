@@ -21,7 +21,7 @@ export const checkPaths = (
   if (!missing) return undefined
   const holders = missing.hosts.map((id) => hostName(state, id)).join(' and ')
   const step = missing.path === undefined ? 'copy or create it' : 'copy it'
-  return `lacks ${missing.source}, which is on ${holders} (stop what writes to it, ${step} there, and repeat serfnode up)`
+  return `lacks ${missing.source}, which is on ${holders} (stop what writes to it, ${step} there, and repeat up)`
 }
 
 /** The host on which the project keeps a path of the service. */

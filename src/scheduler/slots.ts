@@ -1,6 +1,7 @@
 // Expands each service into one slot per desired replica, and decides which claim owns each slot.
 
 import { toReplicaKey } from '../lib/replica-key.ts'
+import type { Advice } from '../lib/steps.ts'
 import { isJob } from '../spec/service/service-spec.ts'
 import { isFinalState } from '../spec/task/status.ts'
 import {
@@ -61,11 +62,18 @@ export type Slot = {
   target?: { host: string; reason: string }
   /** Why the replica runs nowhere, or cannot leave its host. */
   blocked?: string
+  /** What a user can do about `blocked`. */
+  steps?: Advice['steps']
   /** It is blocked because one of its volumes is gone. */
   lacksVolume?: boolean
   /** For a job: this replica's part of the current run. */
   run?: RunStatus
 }
+
+export const toBlocked = (reason: Advice | string) =>
+  typeof reason === 'string'
+    ? { blocked: reason, steps: undefined }
+    : { blocked: reason.text, steps: reason.steps }
 
 type SlotContext = {
   state: ClusterState
@@ -174,7 +182,7 @@ const buildJobSlots = (
       const owner = claimants.find((each) => each.host === host && each.claim.phase !== 'releasing')
       const target = host && !owner && isInProgress(run.state) && { host, reason }
       // The next scheduled run needs no user.
-      const blocked = !service.spec.schedule && explainStalledRun(run, context.state)
+      const stall = !service.spec.schedule && explainStalledRun(run, context.state)
       const group = groupOfReplica(context.groups.get(serviceKey), serviceKey, number)
       return {
         ...replica,
@@ -186,7 +194,7 @@ const buildJobSlots = (
         owner,
         ...(group && { group }),
         ...(target && { target }),
-        ...(blocked && { blocked }),
+        ...(stall && toBlocked(stall)),
       }
     })
 

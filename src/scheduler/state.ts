@@ -3,6 +3,7 @@
 
 import type { Machine } from '../lib/machine.ts'
 import { projectOfKey, siblingServiceKey } from '../lib/replica-key.ts'
+import type { NextStep } from '../lib/steps.ts'
 import type { ReplicaFailure, ReplicaReport } from '../runtime/replicas/replica-report.ts'
 import type { Route } from '../spec/ingress/routes.ts'
 import type { ServiceSpec } from '../spec/service/service-spec.ts'
@@ -71,7 +72,12 @@ export type JobRun = {
 }
 
 /** The host that runs one replica of a job, and why. Without a host, `reason` is why none could. */
-export type RunBinding = { number: number; host?: string; reason: string }
+export type RunBinding = {
+  number: number
+  host?: string
+  reason: string
+  steps?: readonly NextStep[]
+}
 
 /** A run that has begun on a host. Times are in Unix ms. */
 export type RunRecord = {

@@ -6,6 +6,7 @@ import {
   FiniteNumberSchema,
   IntegerSchema,
   nonArrayObject,
+  StoredStepsSchema,
   StringListSchema,
   UnixTimeSchema,
 } from '../lib/json-schemas.ts'
@@ -33,7 +34,12 @@ const StoredFailureSchema = v.object({
 const StoredRunSchema = v.object({
   id: ServiceSpecSchema.entries.version,
   bindings: v.array(
-    v.object({ number: IntegerSchema, host: v.optional(v.string()), reason: v.string() }),
+    v.object({
+      number: IntegerSchema,
+      host: v.optional(v.string()),
+      reason: v.string(),
+      steps: StoredStepsSchema,
+    }),
   ),
 })
 

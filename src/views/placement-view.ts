@@ -143,6 +143,7 @@ const toReplicaView = (slot: Slot, context: DetailsContext): ReplicaView => {
     ready: isReady,
     moving: !run && (isMigration || (stuck === undefined && !isPlaced)),
     ...(stuck !== undefined && { stuck, stuck_code: slot.blocked ? 'other' : 'held-by-data' }),
+    ...(slot.steps && { steps: slot.steps }),
     ...(report && { status: report.status }),
     ...(run && { run: toRunView(run) }),
     ...toReplicaDetails(slot, report, context),

@@ -9,6 +9,7 @@ import type {
   ReplicaListing,
 } from '../cluster/catalog/replicas/schema.ts'
 import { replicaKeyOfId, splitServiceKey } from '../lib/replica-key.ts'
+import { formatAdvice } from '../lib/steps.ts'
 import type { ContainerEndpoint } from '../network/topology/topology.ts'
 import type { ReplicaReport } from '../runtime/replicas/replica-report.ts'
 import { toCatalogPorts } from '../scheduler/catalog-ports.ts'
@@ -151,7 +152,8 @@ const toCondition = (slot: Slot, host: CatalogHost | undefined, view: ClusterVie
   if (host && host.state !== 'up' && replica.report?.status.state !== 'done')
     return { health: 'unknown', reason: `its host ${host.name} does not answer` }
   const report = trustSuspectHost(replica)
-  if (!report) return { health: 'waiting', ...withReason(slot.blocked) }
+  const { blocked = '', steps } = slot
+  if (!report) return { health: 'waiting', ...withReason(formatAdvice({ text: blocked, steps })) }
   // The container of the old version does the work until the new one is ready.
   const { version, status } = report.predecessor ?? report
   const health = toHealth(report)

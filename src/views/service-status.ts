@@ -1,4 +1,5 @@
 import type { InferReadonly } from '../lib/described-schemas.ts'
+import type { Advice } from '../lib/steps.ts'
 import type { ServicePorts } from '../runtime/ports/port-status.ts'
 import type { DependencyChecker } from '../scheduler/dependencies.ts'
 import { describeObstacle } from '../scheduler/dependency-obstacles.ts'
@@ -77,15 +78,16 @@ export const failed = (
   { version }: { version: string },
   reason: string,
   code: ReasonCode = 'other',
+  steps?: Advice['steps'],
 ): ServiceStatus => ({
   state: 'failed',
-  trouble: { version, reason, code, lines: [] },
+  trouble: { version, reason, code, lines: [], ...(steps && { steps }) },
 })
 
-const blocked = (spec: { version: string }, reason: string, code?: ReasonCode): ServiceStatus => ({
-  ...failed(spec, reason, code),
-  is_blocked: true,
-})
+const blocked: typeof failed = (...trouble) => ({ ...failed(...trouble), is_blocked: true })
+
+const blockedByDependency = ({ spec }: ServiceRecord, { text, steps }: Advice): ServiceStatus =>
+  blocked(spec, `cannot start: dependency ${text}`, 'dependency', steps)
 
 const beingDeleted: StatusRule = ({ service }) =>
   service.deleting ? { state: 'stopping' } : undefined
@@ -117,7 +119,8 @@ const blockedReplica: StatusRule = ({ service, slots }) => {
   const slot = slots.find(isWithoutHost)
   if (!slot?.blocked) return undefined
   // Only another `up` gives such a run a host.
-  return (slot.run?.state === 'unplaced' ? failed : blocked)(service.spec, slot.blocked)
+  const toStatus = slot.run?.state === 'unplaced' ? failed : blocked
+  return toStatus(service.spec, slot.blocked, 'other', slot.steps)
 }
 
 /** The hosts clear `no_start` when every replica has its container. */
@@ -139,16 +142,13 @@ const failedDependency: StatusRule = ({ service, unfinished }, { dependencies })
     .flatMap(dependencies.unmet)
     .find(({ obstacle }) => obstacle)
   if (!blocker?.obstacle) return undefined
-  const cause = describeObstacle(blocker.service, blocker.obstacle)
-  return blocked(service.spec, `cannot start: dependency ${cause}`, 'dependency')
+  return blockedByDependency(service, describeObstacle(blocker.service, blocker.obstacle))
 }
 
 const missingNamespaceOwner: StatusRule = ({ serviceKey, service, unfinished }, context) => {
   if (unfinished.every(isStopped)) return undefined
   const cause = explainMissingOwner(serviceKey, service, context.view.state, context.slotsByService)
-  return cause
-    ? blocked(service.spec, `cannot start: dependency ${cause}`, 'dependency')
-    : undefined
+  return cause && blockedByDependency(service, cause)
 }
 
 const pausedReplica: StatusRule = ({ service, unfinished }) => {

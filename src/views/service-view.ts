@@ -147,11 +147,11 @@ const describeDependencies = (
   { dependencies }: StatusContext,
 ): Pick<ServiceView, 'needs' | 'restarts_with' | 'skips' | 'unchecked'> => {
   const restartsWith = needs.flatMap(({ service, restart }) => (restart ? service : []))
-  const skips = dependencies
-    .skipped(serviceKey)
-    .flatMap(({ service, obstacle }) =>
-      obstacle ? { service, reason: describeObstacle(service, obstacle) } : [],
-    )
+  const skips = dependencies.skipped(serviceKey).flatMap(({ service, obstacle }) => {
+    if (!obstacle) return []
+    const { text, steps } = describeObstacle(service, obstacle)
+    return { service, reason: text, ...(steps && { steps }) }
+  })
   const unchecked = dependencies.unchecked(serviceKey)
   return {
     needs: needs.map(({ service }) => service),

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { ServiceDependency, ServiceSpec } from '../../src/spec/service/service-spec.ts'
+import { formatReason } from '../../src/views/text/replica-labels.ts'
 import { placed, spec } from '../runtime/replicas/fixtures.ts'
 import { deployed, job, needing, serviceOn, startsOf } from './job-fixtures.ts'
 import { createSimulation } from './simulation.ts'
@@ -30,10 +31,10 @@ describe('a dependency that will not meet its condition', () => {
       assert.deepEqual([state, sim.where('web')], ['failed', []])
       assert.equal(trouble?.code, 'dependency')
       // Older commands read the start of this sentence.
-      assert.match(`${trouble?.reason}`, new RegExp(`^cannot start: dependency ${cause}`))
+      assert.match(formatReason(trouble!), new RegExp(`^cannot start: dependency ${cause}`))
       const view = serviceOn(sim, 'h2', 'optional')
       assert.equal(view.state, 'ready')
-      assert.match(`${view.skips?.[0]?.reason}`, new RegExp(`^${cause}`))
+      assert.match(formatReason(view.skips![0]!), new RegExp(`^${cause}`))
     })
   }
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { ServiceSpec } from '../../src/spec/service/service-spec.ts'
+import { formatReason } from '../../src/views/text/replica-labels.ts'
 import { placed, spec } from '../runtime/replicas/fixtures.ts'
 import { afterJob, deployed, job, needing, replicaOn, serviceOn, startsOf } from './job-fixtures.ts'
 import { createSimulation, type Simulation } from './simulation.ts'
@@ -153,7 +154,7 @@ describe('up during a partition', () => {
     for (const host of [own, other]) sim.up(host, services)
     sim.run(5_000)
     assert.match(
-      `${serviceOn(sim, other, 'migrate').trouble?.reason}`,
+      formatReason(serviceOn(sim, other, 'migrate').trouble!),
       new RegExp(`may still run it; .* serfnode host rm ${own}$`),
     )
     heal(sim)

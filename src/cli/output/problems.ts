@@ -14,13 +14,12 @@ export const formatProblemLine = (
   { paint }: Pick<Screen, 'paint'>,
 ): string => `${paint(severityStyle(severity), `${printable(severity)}:`)} ${printable(title)}`
 
-/** The line below the problem of a lost host, or nothing. `serfnode` begins the command. */
+/** The line below the problem of a lost host, or nothing. */
 export const formatRemovalAdvice = (
   problem: ClusterProblem,
   hosts: readonly HostView[],
-  serfnode: string,
+  prefix?: string,
 ): string => {
   const step = adviseRemoval(problem, hosts)
-  const command = step?.command?.replace('serfnode', () => serfnode)
-  return step ? `  ${printable(formatStep({ ...step, command }))}\n` : ''
+  return step ? `  ${printable(formatStep(step, prefix))}\n` : ''
 }

@@ -4,7 +4,7 @@ import type { ReplicaView } from '../../views/placement-view.ts'
 import type { VersionView } from '../../views/replica-details.ts'
 import { hostState, type Machines } from '../../views/text/machines.ts'
 import { formatRelease } from '../../views/text/release-id.ts'
-import { replicaName } from '../../views/text/replica-labels.ts'
+import { formatStuck, replicaName } from '../../views/text/replica-labels.ts'
 import { formatChildReason, formatWaits } from '../../views/text/task-reason.ts'
 import { formatImage } from './node-table.ts'
 
@@ -32,6 +32,7 @@ export const toReplicaRow = (
   replica: ReplicaView,
   machines: Machines,
   nowMs: number,
+  prefix?: string,
 ): ReplicaRow => {
   const { project, service, number, version, release, release_name, pending, ports = [] } = replica
   const diagnosis = diagnoseReplica(replica, machines.hosts)
@@ -39,7 +40,7 @@ export const toReplicaRow = (
   const image = replica.image || status?.image
   const note = [
     describeAbsence(replica, diagnosis, machines),
-    replica.stuck,
+    formatStuck(replica, prefix),
     status && formatChildReason(status, nowMs),
     describeSuccessor(replica, diagnosis, nowMs),
     replica.copies && `uses a copy of ${replica.copies.join(', ')}`,

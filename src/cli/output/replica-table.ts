@@ -137,14 +137,14 @@ export const renderPlacement = (
   machines: Machines,
   screen: Screen,
   nowMs: number,
-  serfnode = 'serfnode',
+  prefix?: string,
 ): string => {
   const { replicas, ingress, notices, jobs = [], problems = [] } = placement
   const rows = replicas
     .toSorted(
       (a, b) => Number(a.project === INGRESS_PROJECT) - Number(b.project === INGRESS_PROJECT),
     )
-    .map((replica) => toReplicaRow(replica, machines, nowMs))
+    .map((replica) => toReplicaRow(replica, machines, nowMs, prefix))
   return [
     renderHosts(machines, screen),
     rows.length > 0 && renderTable(replicaColumns(nowMs), rows, screen),
@@ -157,7 +157,7 @@ export const renderPlacement = (
     problems
       .map(
         (problem) =>
-          `${formatProblemLine({ ...problem, title: withHostState(problem.title) }, screen)}\n${formatRemovalAdvice(problem, placement.hosts, serfnode)}`,
+          `${formatProblemLine({ ...problem, title: withHostState(problem.title) }, screen)}\n${formatRemovalAdvice(problem, placement.hosts, prefix)}`,
       )
       .join(''),
   ]

@@ -10,6 +10,7 @@ import { type Screen, warn } from '../../lib/terminal/screen.ts'
 import { codeOf, hasCode, mayHaveLog, type ReasonCode } from '../../spec/task/reason-code.ts'
 import type { HostView } from '../../views/placement-view.ts'
 import type { ServiceView } from '../../views/service-view.ts'
+import { formatReason } from '../../views/text/replica-labels.ts'
 import { formatChildReason } from '../../views/text/task-reason.ts'
 import type { OperationContext } from '../context.ts'
 import { readFailureLogs } from '../logs/failure-logs.ts'
@@ -53,7 +54,7 @@ export const findServiceFailure = (
   if (!rootCause) return undefined
   const logOf = ({ name }: ServiceView) => logs.find(({ service }) => service === name)
   const lines = failed.flatMap((service) => [
-    `${service.name} ${describeFailure(service)}: ${service.trouble?.reason ?? 'reason unknown'}`,
+    `${service.name} ${describeFailure(service)}: ${service.trouble ? formatReason(service.trouble, command) : 'reason unknown'}`,
     ...listLastLines(service, logOf(service)).map((line) => `  ${line}`),
   ])
   const more = logOf(rootCause)

@@ -1,4 +1,5 @@
 import { siblingServiceKey } from '../../lib/replica-key.ts'
+import type { Advice } from '../../lib/steps.ts'
 import { namespaceOwners } from '../../spec/service/namespaces.ts'
 import { describeObstacle, findObstacle } from '../dependency-obstacles.ts'
 import { currentReport, type SlotsByService } from '../slots.ts'
@@ -13,12 +14,12 @@ export const explainMissingOwner = (
   { spec }: ServiceRecord,
   { services }: ClusterState,
   slotsByService: SlotsByService,
-): string | undefined => {
-  const explain = (name: string): string | undefined => {
+): Advice | undefined => {
+  const explain = (name: string): Advice | undefined => {
     const ownerKey = siblingServiceKey(serviceKey, name)
     const [slot] = slotsByService.get(ownerKey) ?? []
     if (!slot) return describeObstacle(name, services.has(ownerKey) ? 'scaled-to-zero' : 'absent')
-    if (currentReport(slot)?.status.state === 'done') return `${name} has exited`
+    if (currentReport(slot)?.status.state === 'done') return { text: `${name} has exited` }
     // An owner that is unhealthy still has its namespaces.
     if (currentReport(slot)?.status.state === 'running') return undefined
     const obstacle = findObstacle(slot, { service: name, condition: 'service_started' })

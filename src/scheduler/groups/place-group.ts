@@ -15,7 +15,7 @@ const APART: Eviction = {
 }
 
 /** Empty if the eligible hosts are all suspect or still syncing. */
-export type HostChoice = Pick<Slot, 'target' | 'blocked'>
+export type HostChoice = Pick<Slot, 'target' | 'blocked' | 'steps'>
 
 /** What to find one host for. */
 export type PlacementUnit = {
@@ -55,7 +55,8 @@ export const placeGroup = (
   // The data of a host that is away, or its wait for fencing, holds the whole group.
   const away = movable.find((each) => each.owner && !isOwnerUp(each, liveness))
   if (away) {
-    for (const each of homeless) if (!each.owner && away.blocked) each.blocked = away.blocked
+    const { blocked, steps } = away
+    for (const each of homeless) if (!each.owner && blocked) applyChoice(each, { blocked, steps })
     return
   }
 
@@ -83,10 +84,10 @@ const changeLoad = (slot: Slot, change: HostLoads['add']): void => {
 /** A claim on the chosen host beats older ones elsewhere, which are evicted. */
 export const applyChoice = (
   slot: Slot,
-  { target, blocked }: HostChoice,
+  { target, blocked, steps }: HostChoice,
   eviction = APART,
 ): void => {
-  if (blocked !== undefined) slot.blocked = blocked
+  if (blocked !== undefined) Object.assign(slot, { blocked, steps })
   if (!target || isOn(slot, target.host)) return
   const evict = (claimant: Claimant): Claimant =>
     claimant.host === target.host

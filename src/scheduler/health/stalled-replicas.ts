@@ -1,4 +1,7 @@
 // What becomes of the replicas of a degraded host, which can neither start nor stop a container.
+
+import type { Advice } from '../../lib/steps.ts'
+import { shellQuote } from '../../lib/strings.ts'
 import { updateOrder } from '../../spec/service/service-spec.ts'
 import { isFinalState } from '../../spec/task/status.ts'
 import type { Claimant } from '../claim-precedence.ts'
@@ -40,17 +43,26 @@ export const mayStillRun = (slot: Slot, other: Claimant, { state, liveness }: He
 }
 
 /** Undefined if the slot waits for no degraded host, or not yet for long. */
-export const explainEngineWait = (slot: Slot, view: HealthView): string | undefined => {
+export const explainEngineWait = (slot: Slot, view: HealthView): Advice | undefined => {
   const hostId = slot.run ? findAwaitedRunHost(slot, view) : findAwaitedHost(slot, view)
   if (hostId === undefined) return undefined
-  return `${describeEngineWait(hostId, view)}${explainStay(slot)}`
+  const wait = describeEngineWait(hostId, view)
+  return { ...wait, text: `${wait.text}${explainStay(slot)}` }
 }
 
-export const describeEngineWait = (hostId: string, { state, liveness }: HealthView): string => {
+export const describeEngineWait = (hostId: string, { state, liveness }: HealthView): Advice => {
   const name = hostName(state, hostId)
-  return isDown(liveness.get(hostId))
-    ? `waits for ${name}, whose Docker engine did not answer when it was last seen; if it is gone for good, give up its data: serfnode host rm ${name}`
-    : `waits for ${name}, whose Docker engine does not answer`
+  if (!isDown(liveness.get(hostId)))
+    return { text: `waits for ${name}, whose Docker engine does not answer` }
+  return {
+    text: `waits for ${name}, whose Docker engine did not answer when it was last seen`,
+    steps: [
+      {
+        text: 'if it is gone for good, give up its data',
+        command: `serfnode host rm ${shellQuote(name)}`,
+      },
+    ],
+  }
 }
 
 /** A host that is down cannot report that its fault lasts. */

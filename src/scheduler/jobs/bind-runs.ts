@@ -86,23 +86,20 @@ const findUnknownBinding = (
 }
 
 const toBinding = (slot: Slot, state: ClusterState, liveness: LivenessMap): RunBinding => {
-  const { number, target, owner, blocked } = slot
+  const { number, target, owner, blocked, steps } = slot
   // A bound run is not given up with the quorum, and the larger side may start its own.
   if (isBoundByQuorum(slot) && !slot.globalHost && quorumMargin(liveness) < 0) {
     return { number, reason: NO_QUORUM }
   }
   if (target) return { number, ...target }
-  if (!owner) return { number, reason: blocked ?? 'no host that fits was ready' }
+  const unplaced = (reason: string): RunBinding => ({ number, reason, ...(steps && { steps }) })
+  if (!owner) return unplaced(blocked ?? 'no host that fits was ready')
   if (isDown(liveness.get(owner.host))) {
-    return {
-      number,
-      reason:
-        blocked ??
-        `waits for ${hostName(state, owner.host)}, which is unreachable and may still run it`,
-    }
+    const name = hostName(state, owner.host)
+    return unplaced(blocked ?? `waits for ${name}, which is unreachable and may still run it`)
   }
   // Like any replica, it stays on a drained host while no other host can take it.
   return blocked !== undefined && owner.eviction?.code !== 'drained'
-    ? { number, reason: blocked }
+    ? unplaced(blocked)
     : { number, host: owner.host, reason: owner.claim.reason }
 }

@@ -21,7 +21,7 @@ export type LocalRuns = Pick<LocalReplicas, 'containers'> & {
 
 type JobContext = { view: ClusterView; dependencies: DependencyChecker; local: LocalRuns }
 
-const NEXT_UP = ['the next serfnode up']
+const NEXT_UP = ['the next up']
 const PREVIOUS_RUN = ['its previous run to end']
 const RECORDING = [ITS_RECORD]
 

@@ -1,4 +1,7 @@
 // What is known about one replica's part of a job's run, from the run log of its host.
+
+import type { Advice } from '../../lib/steps.ts'
+import { shellQuote } from '../../lib/strings.ts'
 import { isDown, type LivenessMap } from '../liveness.ts'
 import { type ClusterState, type RunBinding, type RunRecord, runLogKey } from '../state.ts'
 
@@ -44,11 +47,20 @@ export const hasFailed = (state: RunState | undefined): boolean =>
   state === 'failed' || state === 'interrupted'
 
 /** Why nothing more is to be expected of a run that has no outcome. */
-export const explainStalledRun = (run: RunStatus, { hosts }: ClusterState): string | undefined => {
-  if (run.state === 'unplaced') return `was not run, and needs another up: ${run.reason}`
+export const explainStalledRun = (run: RunStatus, { hosts }: ClusterState): Advice | undefined => {
+  if (run.state === 'unplaced')
+    return { text: `was not run, and needs another up: ${run.reason}`, steps: run.steps }
   if (run.state !== 'unknown') return undefined
   const name = hosts.get(run.host ?? '')?.name
-  return name === undefined
-    ? 'outcome unknown: its host was removed; only serfnode up runs it again'
-    : `outcome unknown: ${name} is unreachable, and may still run it; wait for ${name}, or if it is gone for good: serfnode host rm ${name}`
+  if (name === undefined)
+    return { text: 'outcome unknown: its host was removed; only another up runs it again' }
+  return {
+    text: `outcome unknown: ${name} is unreachable, and may still run it`,
+    steps: [
+      {
+        text: `wait for ${name}, or if it is gone for good`,
+        command: `serfnode host rm ${shellQuote(name)}`,
+      },
+    ],
+  }
 }

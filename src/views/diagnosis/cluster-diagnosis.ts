@@ -1,7 +1,7 @@
 // What is wrong in a cluster, with each cause before its symptoms. `ps`, `status`, the dashboard,
 // metrics and alerts all show this diagnosis.
 
-import { withAdvice } from '../../lib/steps.ts'
+import { type NextStep, withAdvice } from '../../lib/steps.ts'
 import { advisePromotion } from './copy-notes.ts'
 import { findStaleCopies } from './custody-notes.ts'
 import { adviseRemoval, findHostFaults } from './host-faults.ts'
@@ -65,14 +65,21 @@ const withPromotions = (problem: ClusterProblem, { placement }: DiagnosisInput):
   const promotions = outages.flatMap(
     ({ project, service }) => advisePromotion(placement, `${project}/${service}`) ?? [],
   )
-  return promotions.length > 0
-    ? { ...problem, steps: [...(problem.steps ?? []), ...promotions] }
-    : problem
+  return withLastSteps(problem, promotions)
+}
+
+/** They replace the steps that have the same command, since they also say what is given up. */
+const withLastSteps = (problem: ClusterProblem, last: readonly NextStep[]): ClusterProblem => {
+  if (last.length === 0) return problem
+  const others = problem.steps?.filter((step) =>
+    last.every((each) => each.command !== step.command),
+  )
+  return { ...problem, steps: [...(others ?? []), ...last] }
 }
 
 const withRemoval = (problem: ClusterProblem, { placement }: DiagnosisInput): ClusterProblem => {
   const step = adviseRemoval(problem, placement.hosts)
-  return step ? { ...problem, steps: [...(problem.steps ?? []), step] } : problem
+  return withLastSteps(problem, step ? [step] : [])
 }
 
 const unlink = ({ causes: _, ...fault }: LinkedFault): Fault => fault

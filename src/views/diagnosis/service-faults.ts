@@ -1,4 +1,5 @@
 import { serviceKeyOf, toServiceKey } from '../../lib/replica-key.ts'
+import type { NextStep } from '../../lib/steps.ts'
 import { withLastLine } from '../../lib/strings.ts'
 import { explainFailingRun } from '../../scheduler/jobs/failing-run.ts'
 import { mayHaveLog } from '../../spec/task/reason-code.ts'
@@ -17,6 +18,7 @@ type Failing = {
   detail: string | undefined
   hosts: readonly HostView[]
   hasLog?: boolean
+  steps?: ReplicaView['steps']
 }
 
 const FAILING_STATES = [CRASH_LOOP, 'backoff', 'failed', 'unhealthy']
@@ -59,11 +61,10 @@ const about = (service: ServiceView) => ({
   service: service.name,
 })
 
-const adviseReading = (key: string, hasLog: boolean): LinkedFault['steps'] => [
+const adviseReading = (key: string, hasLog: boolean): NextStep =>
   hasLog
     ? { text: 'read its log', command: `serfnode logs ${key}` }
-    : { text: 'see why', command: `serfnode explain ${key}` },
-]
+    : { text: 'see why', command: `serfnode explain ${key}` }
 
 const findOutage = (
   service: ServiceView,
@@ -84,17 +85,16 @@ const findOutage = (
     : working === 0
       ? (['service-down', 'is down'] as const)
       : (['service-degraded', `has ${working} of ${replicas.length} replicas ready`] as const)
+  const { detail, steps } = looping ?? failing[0] ?? {}
+  const hasLog = failing.some((each) => each.hasLog)
   const isOwnFault = failing.some(({ hosts }) => hosts.length === 0)
   return {
     ...about(service),
     kind,
     severity: working === 0 ? 'critical' : 'warning',
     summary: `${key} ${phrase}`,
-    detail: (looping ?? failing[0])?.detail ?? service.trouble?.reason,
-    steps: adviseReading(
-      key,
-      failing.some(({ hasLog }) => hasLog),
-    ),
+    detail: detail ?? service.trouble?.reason,
+    steps: [adviseReading(key, hasLog), ...((detail ? steps : service.trouble?.steps) ?? [])],
     causes: isOwnFault
       ? []
       : failing.flatMap(({ hosts }) => hosts.map(({ id }) => hostFaultId(id))),
@@ -106,17 +106,17 @@ const findFailing = (
   replica: ReplicaView,
   { placement, clock }: DiagnosisInput,
 ): Failing | undefined => {
-  const { ready, stuck, unfit } = replica
+  const { ready, stuck, steps, unfit } = replica
   const { state, host, status } = diagnoseReplica(replica, placement.hosts)
   if (status && FAILING_STATES.includes(state))
     return { state, detail: describeStatus(status, host), hosts: [], hasLog: mayHaveLog(status) }
   if (ready || replica.status?.state === 'stopped') return undefined
-  if (state === UNKNOWN) return { state, detail: stuck, hosts: host ? [host] : [] }
+  if (state === UNKNOWN) return { state, detail: stuck, steps, hosts: host ? [host] : [] }
   if (!STARTING_STATES.includes(state)) return undefined
   // A replica that cannot leave a drained host is `stuck` too, but starts there.
   if (stuck !== undefined && (host?.state !== 'drained' || !status)) {
     const candidates = host ? [host] : placement.hosts.filter(({ id }) => unfit[id] === undefined)
-    return { state, detail: stuck, hosts: candidates.filter(isImpaired) }
+    return { state, detail: stuck, steps, hosts: candidates.filter(isImpaired) }
   }
   if (!status || clock - Date.parse(status.since) < START_LIMIT_MS) return undefined
   const wait = status.waiting_for && `waits for ${formatWaits(status.waiting_for)}`
@@ -146,7 +146,10 @@ const findFailedJob = (service: ServiceView): LinkedFault | undefined => {
     severity: 'warning',
     summary: `the job ${serviceKeyOf(service)} has failed`,
     detail: withLastLine(trouble?.reason, trouble?.lines),
-    steps: [{ text: 'correct the cause, then run it again', command: 'serfnode up' }],
+    steps: [
+      ...(trouble?.steps ?? []),
+      { text: 'correct the cause, then run it again', command: 'serfnode up' },
+    ],
   }
 }
 
@@ -157,16 +160,14 @@ const findRetriedJob = (
   const key = serviceKeyOf(service)
   const detail = replicas.map(({ run, status }) => explainFailingRun(run, status)).find(Boolean)
   if (!detail) return undefined
+  const hasLog = replicas.some(({ status }) => status && mayHaveLog(status))
   return {
     ...about(service),
     kind: 'job-failed',
     severity: 'warning',
     summary: `the job ${key} keeps failing`,
     detail,
-    steps: adviseReading(
-      key,
-      replicas.some(({ status }) => status && mayHaveLog(status)),
-    ),
+    steps: [adviseReading(key, hasLog)],
   }
 }
 

@@ -11,7 +11,7 @@ import { TaskStatusSchema } from '../../spec/task/status.ts'
 import { CustodySchema } from './custody.ts'
 import { IngressSchema } from './ingress.ts'
 import { AutoscalerSchema, JobSchema } from './policies.ts'
-import { ClusterProblemSchema } from './problem.ts'
+import { ClusterProblemSchema, StepsSchema } from './problem.ts'
 import { releaseReferenceEntries } from './release.ts'
 
 export const HostSchema = v.strictObject({
@@ -61,6 +61,7 @@ export const ReplicaSchema = v.strictObject({
   since: v.optional(TimestampSchema),
   stuck: v.optional(describedString('Why it cannot be scheduled, or cannot leave its host.')),
   stuck_code: v.optional(describedString('`held-by-data` if only its data keeps it, or `other`.')),
+  steps: StepsSchema,
   unfit: v.record(v.string(), describedString('Why the host with this id cannot run it.')),
   /** Of its newest container. */
   status: v.optional(TaskStatusSchema),

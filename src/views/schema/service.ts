@@ -3,6 +3,7 @@
 import * as v from 'valibot'
 import { CountSchema, described, describedString } from '../../lib/described-schemas.ts'
 import { TaskStatusSchema } from '../../spec/task/status.ts'
+import { StepsSchema } from './problem.ts'
 import { releaseReferenceEntries } from './release.ts'
 
 export const MountSchema = v.strictObject({
@@ -49,6 +50,7 @@ export const ProjectServiceSchema = v.strictObject({
           describedString('The kind of `reason`, such as `dependency`. More may be added.'),
         ),
         lines: v.array(v.string()),
+        steps: StepsSchema,
       }),
       'Why the service failed, or why its last update was rolled back.',
     ),
@@ -85,7 +87,7 @@ export const ProjectServiceSchema = v.strictObject({
   restarts_with: v.optional(v.array(describedString('A dependency with `restart: true`.'))),
   skips: v.optional(
     described(
-      v.array(v.strictObject({ service: v.string(), reason: v.string() })),
+      v.array(v.strictObject({ service: v.string(), reason: v.string(), steps: StepsSchema })),
       'The dependencies that it starts without: absent ones, and optional ones that have failed.',
     ),
   ),

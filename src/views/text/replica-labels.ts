@@ -1,4 +1,5 @@
 import { toServiceKey } from '../../lib/replica-key.ts'
+import { type Advice, formatAdvice } from '../../lib/steps.ts'
 import type { PlacementView, ReplicaView } from '../placement-view.ts'
 import type { JobView } from '../policy-views.ts'
 import { formatChildReason } from './task-reason.ts'
@@ -9,8 +10,22 @@ export const replicaName = ({ project, service, number }: ReplicaView): string =
 export const replicaHostName = ({ hosts }: PlacementView, { host }: ReplicaView): string =>
   hosts.find(({ id }) => id === host)?.name ?? '-'
 
-export const replicaReason = ({ status, stuck }: ReplicaView): string =>
-  [stuck, status && formatChildReason(status, Date.now())].filter(Boolean).join('; ')
+/** Why a replica has no host or cannot leave it, and what to do about that. */
+export const formatStuck = (
+  { stuck, steps }: Pick<ReplicaView, 'stuck' | 'steps'>,
+  prefix?: string,
+): string | undefined => stuck && formatAdvice({ text: stuck, steps }, prefix)
+
+/** The same for the `trouble` of a service, or any other `reason` that has steps. */
+export const formatReason = (
+  { reason, steps }: { reason: string; steps?: Advice['steps'] },
+  prefix?: string,
+): string => formatAdvice({ text: reason, steps }, prefix)
+
+export const replicaReason = (replica: ReplicaView, prefix?: string): string =>
+  [formatStuck(replica, prefix), replica.status && formatChildReason(replica.status, Date.now())]
+    .filter(Boolean)
+    .join('; ')
 
 /** In the API, a run that keeps failing is still `running`. */
 export const runState = ({ state, reason }: { state: string; reason?: string | undefined }) =>

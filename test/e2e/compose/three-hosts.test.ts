@@ -67,7 +67,7 @@ describe('three hosts that share a Compose file', { skip: noLab() }, () => {
 
   test('explain where a replica runs and why, and what a host failure would do', async () => {
     assert.match(await run(h2, 'ps'), /shop\/db\.1 .* running .* h1 /)
-    assert.match(await run(h2, 'explain', 'db'), /its data stays where serfnode up was called/)
+    assert.match(await run(h2, 'explain', 'db'), /its data stays where up was called/)
     assert.match(await run(h2, 'explain', 'web.3'), /running on h[23].*\n +placement: \w/)
     assert.match(
       await run(h2, 'what-if', '--kill', 'h1'),

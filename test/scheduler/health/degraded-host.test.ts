@@ -3,6 +3,7 @@ import { describe, test } from 'node:test'
 import { deleteServices } from '../../../src/scheduler/desired-state.ts'
 import { updateHostSpec } from '../../../src/scheduler/host-spec.ts'
 import { hostCodec } from '../../../src/scheduler/records/kinds.ts'
+import { formatStuck } from '../../../src/views/text/replica-labels.ts'
 import { placed, spec } from '../../runtime/replicas/fixtures.ts'
 import { joining } from '../../runtime/replicas/joining.ts'
 import { afterJob, job, needing, replicaOn, serviceOn, startsOf } from '../job-fixtures.ts'
@@ -108,7 +109,10 @@ describe('a host whose engine hangs', () => {
       sim.partition({ side: [host.id] })
       sim.run(90_000)
       assert.deepEqual(startsOf(sim, 'app'), [host.id])
-      assert.match(replicaOn(sim, other, 'app').stuck ?? '', /serfnode host rm .*not run twice/)
+      assert.match(
+        formatStuck(replicaOn(sim, other, 'app'), 'serfnode -c shop') ?? '',
+        /not run twice.*serfnode -c shop host rm h1$/,
+      )
       host.engine.resume()
       sim.partition({ side: [] })
       sim.run(10_000, () => assert.ok(sim.where('app').length <= 1, 'it runs twice'))

@@ -1,3 +1,4 @@
+import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { requireHost } from '../../../connect/nodes/find-host.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
@@ -14,8 +15,13 @@ import { toReplicaRow } from '../../output/replica-rows.ts'
 
 type ExplainCommandOptions = { replica: string; json?: boolean }
 
-const explainReplica = (replica: ReplicaView, machines: Machines, nowMs: number): string[] => {
-  const { name, state, host, note } = toReplicaRow(replica, machines, nowMs)
+const explainReplica = (
+  replica: ReplicaView,
+  machines: Machines,
+  nowMs: number,
+  prefix: string,
+): string[] => {
+  const { name, state, host, note } = toReplicaRow(replica, machines, nowMs, prefix)
   const where = host === undefined ? '' : ` on ${host}`
   const since = replica.since ? `, placed ${formatAge(nowMs - Date.parse(replica.since))} ago` : ''
   const details = [
@@ -66,7 +72,7 @@ export const explain = defineCommand<ExplainCommandOptions>({
     const replicas = matches.filter((each) => 'number' in each)
     if (matches.length === 0) {
       throw new CommandError('not-found', `there is no replica ${name}`, {
-        hint: 'to list them: serfnode ps --services',
+        hint: [{ text: 'to list them', command: 'serfnode ps --services' }],
       })
     }
     const withAutoscaler = (replica: ReplicaView) => ({
@@ -78,8 +84,9 @@ export const explain = defineCommand<ExplainCommandOptions>({
     if (json) context.out.line(JSON.stringify(replicas.map(withAutoscaler), null, 2))
     else {
       const machines = await host.machines(placement.hosts)
+      const prefix = commandPrefix(context)
       const lines = matches.flatMap((each) => {
-        if ('number' in each) return explainReplica(each, machines, Date.now())
+        if ('number' in each) return explainReplica(each, machines, Date.now(), prefix)
         return 'steps' in each ? explainAutoscaler(each) : explainJob(each, Date.now())
       })
       for (const line of lines) context.out.line(printable(line))
