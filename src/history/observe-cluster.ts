@@ -15,17 +15,19 @@ import { listTransferEvents } from '../views/transfer-events.ts'
 import type { Observation, Observations, StatusLevel } from './timeline.ts'
 
 /** `text` follows the subject's name. Undefined for a transient state. */
-type Description = [level: StatusLevel, text: string, changeKey?: string] | undefined
+type Description =
+  | [level: StatusLevel, text: string, changeKey?: string | undefined, steps?: Slot['steps']]
+  | undefined
 
 type Subject = { name: string; about: readonly string[] }
 
 export const observeCluster = (view: ClusterView): Observations => {
   const observations = new Map<string, Observation | undefined>()
   const add = ({ name, about }: Subject, topic: string, description: Description): void => {
-    const [level, text, changeKey] = description ?? []
+    const [level, text, changeKey, steps] = description ?? []
     observations.set(
       `${about[0]} ${topic}`,
-      level && { level, text: `${name} ${text}`, about, changeKey },
+      level && { level, text: `${name} ${text}`, about, changeKey, ...(steps && { steps }) },
     )
   }
 
@@ -46,12 +48,12 @@ export const observeCluster = (view: ClusterView): Observations => {
       add(replica, 'state', describeReplica(slot, view))
     }
   }
-  for (const [changeKey, { level, text, transfer }] of listTransferEvents(view)) {
+  for (const [changeKey, { level, text, steps, transfer }] of listTransferEvents(view)) {
     const { id, from, to, volumes } = transfer
     const services = volumes.flatMap(({ service }) => (service ? `service/${service}` : []))
     // The dashboard would take the level for the state of a service or host that came first.
     const about = [...new Set([`transfer/${id}`, ...services, `host/${to}`, `host/${from}`])]
-    observations.set(changeKey, { level, text, about, changeKey, isEvent: true })
+    observations.set(changeKey, { level, text, steps, about, changeKey, isEvent: true })
   }
   return observations
 }
@@ -107,10 +109,12 @@ const describePlacement = (slot: Slot, { state, liveness }: ClusterView): Descri
 }
 
 const describeReplica = (slot: Slot, view: ClusterView): Description => {
-  const { owner, blocked } = slot
+  const { owner, blocked, steps } = slot
   const { report, state, isLive } = deriveReplicaState(slot, view.liveness)
   if (!owner || !report || !isLive) {
-    return blocked === undefined ? undefined : ['down', `is not running: ${blocked}`]
+    return blocked === undefined
+      ? undefined
+      : ['down', `is not running: ${blocked}`, undefined, steps]
   }
   const { last_reason = '' } = report.status
   const onHost = `on ${hostName(view.state, owner.host)}`

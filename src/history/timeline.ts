@@ -1,6 +1,8 @@
 // The timeline of recent changes that a host keeps for the dashboard. It is fed with observations
 // of the current state, and records an entry whenever one differs from the last.
 
+import type { TransferEvent } from '../views/transfer-events.ts'
+
 /** `warn`: degraded. `busy`: on its way to `ok`. `off`: not running, as intended. */
 export const STATUS_LEVELS = ['down', 'warn', 'busy', 'ok', 'off'] as const
 export type StatusLevel = (typeof STATUS_LEVELS)[number]
@@ -10,6 +12,7 @@ export type TimelineEntry = {
   time: string
   level: StatusLevel
   text: string
+  steps?: TransferEvent['steps']
   /** Item ids such as `host/ID`, `service/PROJECT/NAME` or `replica/...`. The first is the subject. */
   about: readonly string[]
 }
@@ -45,9 +48,15 @@ export const createTimeline = () => {
           ? lastKeys.get(topic) !== keys.get(topic)
           : isProblem(observation) && !observation.isEvent
         if (!isChange) continue
-        const { level, text, about } = observation
+        const { level, text, steps, about } = observation
         const time = new Date(clock).toISOString()
-        added.push({ time, level, text: text.slice(0, MAX_TEXT_LENGTH), about })
+        added.push({
+          time,
+          level,
+          text: text.slice(0, MAX_TEXT_LENGTH),
+          about,
+          ...(steps?.length ? { steps } : {}),
+        })
       }
       lastKeys = keys
       if (added.length > 0) entries = [...entries, ...added].slice(-MAX_TIMELINE_ENTRIES)

@@ -153,7 +153,10 @@ export const planUpdate = (
   view: ClusterView,
 ): DesiredService => {
   const obstacle = checkConversions(view.state, serviceKey, requested)
-  if (obstacle) throw new SchedulerError('conflict', `${serviceKey}: ${obstacle}`)
+  if (obstacle)
+    throw new SchedulerError('conflict', `${serviceKey}: ${obstacle.text}`, {
+      steps: obstacle.steps,
+    })
   const current = view.state.services.get(serviceKey)
   if (!current || current.deleting) return { spec: requested, home: origin }
 

@@ -2,6 +2,7 @@
 // creates the container itself, and a volume that it creates appears in that host's record.
 
 import { siblingServiceKey } from '../lib/replica-key.ts'
+import type { Advice } from '../lib/steps.ts'
 import { namespaceOwners } from '../spec/service/namespaces.ts'
 import { hostBoundResources, type ServiceSpec } from '../spec/service/service-spec.ts'
 import { findDataHold } from './custody/holds.ts'
@@ -49,7 +50,8 @@ export const placeOneOff = (view: ClusterView, request: OneOffRequest): string =
   const lost = findVolumes(state, request.serviceKey, request.spec).find(
     (volume) => (volume.host === chosen && volume.state === 'lost') || isOrphaned(state, volume),
   )
-  if (lost) throw refusal(request, describeLoss(lost, state))
+  const loss = lost && describeLoss(lost, state)
+  if (loss) throw refusal(request, loss.text, loss.steps)
   const user = { key: `${request.serviceKey}/one-off`, service: { ...service, versionVector: {} } }
   const hold = chosen !== undefined && findDataHold(user, chosen, view)
   if (hold) throw refusal(request, `it waits for ${hold.awaits}`)
@@ -62,8 +64,12 @@ export const placeOneOff = (view: ClusterView, request: OneOffRequest): string =
   )
 }
 
-const refusal = ({ serviceKey }: OneOffRequest, reason: string): SchedulerError =>
-  new SchedulerError('conflict', `cannot run ${serviceKey}: ${reason}`)
+const refusal = (
+  { serviceKey }: OneOffRequest,
+  reason: string,
+  steps?: Advice['steps'],
+): SchedulerError =>
+  new SchedulerError('conflict', `cannot run ${serviceKey}: ${reason}`, { steps })
 
 /** The host of the replica whose namespaces it joins. */
 const findOwnerHost = (

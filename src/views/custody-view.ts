@@ -2,10 +2,17 @@
 
 import type { InferReadonly } from '../lib/described-schemas.ts'
 import { stableHash } from '../lib/hash.ts'
+import type { Advice } from '../lib/steps.ts'
 import { findProtection, findStandbyPolicy, listUsers } from '../scheduler/custody/data-unit.ts'
 import { findHandover, findOpenHandover, isDoneOn } from '../scheduler/custody/handovers.ts'
 import { findBindingPolicy, listCommitments } from '../scheduler/custody/protection.ts'
-import { type DataMove, type Handover, volumeNames } from '../scheduler/custody/records.ts'
+import {
+  type DataMove,
+  findError,
+  findPublishedObstacle,
+  type Handover,
+  volumeNames,
+} from '../scheduler/custody/records.ts'
 import { type HostedSeries, listCurrentSeries } from '../scheduler/custody/standby-series.ts'
 import { listStoredCopies, type StoredCopy } from '../scheduler/custody/stored-copies.ts'
 import type { ClusterState } from '../scheduler/state.ts'
@@ -29,6 +36,11 @@ export type CustodyView = InferReadonly<typeof CustodySchema>
 
 const toIso = (time: number): string => new Date(time).toISOString()
 
+const joinSteps = (...reasons: (Advice | undefined)[]): Advice['steps'] => {
+  const steps = reasons.flatMap((reason) => reason?.steps ?? [])
+  return steps.length > 0 ? steps : undefined
+}
+
 export const toCustodyView = (state: ClusterState): CustodyView => {
   const describe = (
     { id, volumes }: Pick<DataMove, 'id' | 'volumes'>,
@@ -40,7 +52,7 @@ export const toCustodyView = (state: ClusterState): CustodyView => {
     services: listUsers(state, volumes),
   })
   const toMove = (move: DataMove, from: string): MoveView => {
-    const { to, phase, pass, totalBytes, sentBytes, error } = move
+    const { to, phase, pass, totalBytes, sentBytes, error, steps } = move
     return {
       ...describe(move, from),
       to,
@@ -49,12 +61,16 @@ export const toCustodyView = (state: ClusterState): CustodyView => {
       total_bytes: totalBytes,
       sent_bytes: sentBytes,
       error,
+      steps,
     }
   }
   const toStandby = (series: HostedSeries): StandbyView | [] => {
-    const { from, to, at, copy, error, volumes } = series
+    const { id, from, to, at, copy, error: text, steps, volumes } = series
     const policy = findBindingPolicy(state, from, volumes)
     if (!policy || listUsers(state, volumes).length === 0) return []
+    const target = state.custody.hosts.get(to ?? '')
+    const error = findError(target, id) ?? (text ? { text, steps } : undefined)
+    const obstacle = findPublishedObstacle(target, id)
     return {
       ...describe(series, from),
       to,
@@ -62,21 +78,22 @@ export const toCustodyView = (state: ClusterState): CustodyView => {
       max_age_ms: policy.max_age,
       failover: policy.failover !== undefined,
       relaxing: listCommitments(state, from, volumes).some(({ relaxing }) => relaxing) || undefined,
-      obstacle: state.custody.hosts.get(to ?? '')?.obstacles?.[series.id],
+      obstacle: obstacle?.text,
       copy: copy && {
         taken: toIso(copy.takenAt),
         sent_bytes: copy.sentBytes,
         pause_ms: copy.pauseMs,
         final: copy.isFinal || undefined,
       },
-      error: state.custody.hosts.get(to ?? '')?.errors[series.id] ?? error,
+      error: error?.text,
+      steps: joinSteps(error, obstacle),
     }
   }
   const toHandover = (handover: Handover): HandoverView | [] => {
     const { id, from, to, via, copy } = handover
     const [installed, kept] = [isDoneOn(state, handover, to), listKeptVolumes(state, handover)]
     const error = [to, from]
-      .map((hostId) => state.custody.hosts.get(hostId)?.errors[id])
+      .map((hostId) => findError(state.custody.hosts.get(hostId), id))
       .find(Boolean)
     if (kept.length === 0 && !error && !isLatest(state, handover)) return []
     return {
@@ -88,7 +105,8 @@ export const toCustodyView = (state: ClusterState): CustodyView => {
       final: copy?.isFinal || undefined,
       installed,
       kept,
-      error,
+      error: error?.text,
+      steps: joinSteps(error),
     }
   }
   const toCopy = (copy: StoredCopy): CopyView => {

@@ -1,9 +1,16 @@
 // What the records say has happened to volumes: the steps of moves, promotions, imports and
 // conversions, and their refusals. The node's log and the timeline each show a new event once. Pure.
 
+import type { Advice } from '../lib/steps.ts'
 import { findStandbyPolicy } from '../scheduler/custody/data-unit.ts'
 import { isDoneOn, isVoid } from '../scheduler/custody/handovers.ts'
-import { type DataVolume, type Handover, volumeNames } from '../scheduler/custody/records.ts'
+import {
+  type DataVolume,
+  findError,
+  findPublishedObstacle,
+  type Handover,
+  volumeNames,
+} from '../scheduler/custody/records.ts'
 import { listCurrentSeries } from '../scheduler/custody/standby-series.ts'
 import { isDown } from '../scheduler/liveness.ts'
 import { type ClusterState, hostName } from '../scheduler/state.ts'
@@ -15,34 +22,43 @@ import { listVolumes } from './diagnosis/custody-notes.ts'
 type Transfer = { id: string; from: string; to: string; volumes: readonly DataVolume[] }
 
 /** `key` tells the event from the others of its transfer, and stays the same if its text changes. */
-type Step = { key: string; level: 'busy' | 'ok' | 'off' | 'warn'; text: string }
+type Milestone = Advice & { key: string; level: 'busy' | 'ok' | 'off' | 'warn' }
 
-export type TransferEvent = Step & { transfer: Transfer }
+export type TransferEvent = Milestone & { transfer: Transfer }
 
 /** By a key that is unique in the cluster. Of two records that tell the same step, the first counts. */
 export const listTransferEvents = (view: ClusterView): Map<string, TransferEvent> => {
   const events = new Map<string, TransferEvent>()
-  for (const [transfer, steps] of SOURCES.flatMap((list) => list(view)))
-    for (const step of steps) {
+  for (const [transfer, milestones] of SOURCES.flatMap((list) => list(view)))
+    for (const step of milestones) {
       const key = step && `transfer/${transfer.id} ${step.key}`
       if (key && !events.has(key)) events.set(key, { ...step, transfer })
     }
   return events
 }
 
-type Source = (view: ClusterView) => [Transfer, (Step | false | undefined)[]][]
+type Source = (view: ClusterView) => [Transfer, (Milestone | false | undefined)[]][]
 
-const begun = (text: string): Step => ({ key: 'begun', level: 'busy', text })
+const begun = (text: string): Milestone => ({ key: 'begun', level: 'busy', text })
 
-const finished = (name: string): Step => ({ key: 'done', level: 'ok', text: `the ${name} is done` })
+const finished = (name: string): Milestone => ({
+  key: 'done',
+  level: 'ok',
+  text: `the ${name} is done`,
+})
 
-const trouble = (name: string, state: string, reason: string | undefined): Step | undefined =>
-  reason
-    ? { key: `${state} ${reason}`, level: 'warn', text: `the ${name} is ${state}: ${reason}` }
-    : undefined
+const trouble = (name: string, state: string, reason: Advice | undefined): Milestone | undefined =>
+  reason && {
+    ...reason,
+    key: `${state} ${reason.text}`,
+    level: 'warn',
+    text: `the ${name} is ${state}: ${reason.text}`,
+  }
 
-const failure = (name: string, { phase, error }: { phase: string; error?: string | undefined }) =>
-  trouble(name, phase === 'failed' ? 'given up' : 'delayed', error)
+type Progress = { phase: string; error?: string | undefined; steps?: Advice['steps'] }
+
+const failure = (name: string, { phase, error: text, steps }: Progress) =>
+  text ? trouble(name, phase === 'failed' ? 'given up' : 'delayed', { text, steps }) : undefined
 
 const nameTransfer = (state: ClusterState, kind: string, { volumes, from, to }: Transfer): string =>
   `${kind} of ${listVolumes({ volumes: volumeNames(volumes) })} ${from === to ? 'on' : `from ${hostName(state, from)} to`} ${hostName(state, to)}`
@@ -80,14 +96,14 @@ const handovers: Source = ({ state }) => {
     const { id, from, to, via } = handover
     const name = nameTransfer(state, via, handover)
     const text = `${hostName(state, from)} has set its data aside after the ${name}`
-    const steps: ReturnType<Source>[number][1] = [
+    const milestones: ReturnType<Source>[number][1] = [
       begun(describeStart(name, handover)),
-      trouble(name, 'delayed', hosts.get(to)?.errors[id] ?? hosts.get(from)?.errors[id]),
-      isVoid(state, handover) && trouble(name, 'given up', 'the new host was removed'),
+      trouble(name, 'delayed', findError(hosts.get(to), id) ?? findError(hosts.get(from), id)),
+      isVoid(state, handover) && trouble(name, 'given up', { text: 'the new host was removed' }),
       isDoneOn(state, handover, to) && finished(name),
       from !== to && isDoneOn(state, handover, from) && { key: 'aside', level: 'off', text },
     ]
-    return [handover, steps]
+    return [handover, milestones]
   })
 }
 
@@ -105,17 +121,18 @@ const refusedFailovers: Source = ({ state, liveness }) =>
   listCurrentSeries(state).flatMap(({ id, from, to = '', volumes }) => {
     if (!isDown(liveness.get(from)) || liveness.get(to) !== 'up') return []
     if (!findStandbyPolicy(state, volumes)?.failover) return []
-    const { obstacles, errors } = state.custody.hosts.get(to) ?? {}
+    const custody = state.custody.hosts.get(to)
+    const reason = findPublishedObstacle(custody, id) ?? findError(custody, id)
     const transfer = { id, from, to, volumes }
     const name = nameTransfer(state, 'automatic failover', transfer)
-    return [[transfer, [trouble(name, 'refused', obstacles?.[id] ?? errors?.[id])]]]
+    return [[transfer, [trouble(name, 'refused', reason)]]]
   })
 
 const refusedRequests: Source = ({ state }) =>
   [...state.custody.hosts].flatMap(([to, { refusals = [] }]) =>
-    refusals.map(({ id, request, reason }) => {
+    refusals.map(({ id, request, reason, steps }) => {
       const text = `${hostName(state, to)} has refused a user's request to ${request}: ${reason}`
-      return [{ id, from: to, to, volumes: [] }, [{ key: 'refused', level: 'warn', text }]]
+      return [{ id, from: to, to, volumes: [] }, [{ key: 'refused', level: 'warn', text, steps }]]
     }),
   )
 

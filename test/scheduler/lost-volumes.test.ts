@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { formatAdvice } from '../../src/lib/steps.ts'
 import { createDependencyChecker } from '../../src/scheduler/dependencies.ts'
 import { deleteServices } from '../../src/scheduler/desired-state.ts'
 import { placeOneOff } from '../../src/scheduler/place-one-off.ts'
 import type { VolumeRecord } from '../../src/scheduler/state.ts'
 import { acceptRestoredVolumes, forgetVolumes } from '../../src/scheduler/volumes/volume-edits.ts'
 import { createVolumeTracker } from '../../src/scheduler/volumes/volume-records.ts'
+import { formatStuck } from '../../src/views/text/replica-labels.ts'
 import { placed } from '../runtime/replicas/fixtures.ts'
 import { deployed, job, needing, replicaOn, serviceOn } from './job-fixtures.ts'
 import type { SimulatedHost } from './simulated-host.ts'
@@ -55,8 +57,9 @@ describe('a volume that is gone', () => {
       sim.run(30_000)
       up(sim)
       assert.deepEqual(hostsWithData(sim), [])
-      assert.match(`${replicaOn(sim, 'h3', 'db').stuck}`, IS_GONE)
-      assert.match(`${serviceOn(sim, 'h1', 'db').trouble?.reason}`, IS_GONE)
+      assert.match(`${formatStuck(replicaOn(sim, 'h3', 'db'))}`, IS_GONE)
+      const { reason = '', steps } = serviceOn(sim, 'h1', 'db').trouble ?? {}
+      assert.match(formatAdvice({ text: reason, steps }), IS_GONE)
       sim.on('h3', (table, view) => forgetVolumes(table, view, () => true))
       sim.run(5_000)
       assert.deepEqual(sim.where('db'), ['h2'])
@@ -91,7 +94,7 @@ describe('a volume that is gone', () => {
     changeData(sim.host('h2'), (data) => data.add('data'))
     sim.run(5_000)
     assert.deepEqual(sim.where('db'), [])
-    assert.match(`${replicaOn(sim, 'h1', 'db').stuck}`, /is back; .* serfnode up$/)
+    assert.match(`${formatStuck(replicaOn(sim, 'h1', 'db'))}`, /is back; .* serfnode up$/)
     up(sim)
     assert.deepEqual(sim.where('db'), ['h2'])
   })
@@ -115,7 +118,7 @@ describe('a volume that is gone', () => {
     Object.assign(sim.host('h3'), { name: 'h2', wakeAt: 0 })
     sim.run(15_000)
     assert.match(
-      `${replicaOn(sim, 'h1', 'db').stuck}`,
+      `${formatStuck(replicaOn(sim, 'h1', 'db'))}`,
       /^volume data was on h2, which has joined again/,
     )
   })
@@ -141,7 +144,7 @@ describe('after down', () => {
       changeData(sim.host('h3'), (data) => data.add('data'))
       up(sim)
       assert.deepEqual(sim.where('db'), [])
-      assert.match(`${replicaOn(sim, 'h1', 'db').stuck}`, IS_GONE)
+      assert.match(`${formatStuck(replicaOn(sim, 'h1', 'db'))}`, IS_GONE)
     }
   })
 

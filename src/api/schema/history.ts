@@ -1,5 +1,6 @@
 import * as v from 'valibot'
 import { CountSchema, described, TimestampSchema } from '../../lib/described-schemas.ts'
+import { StepsSchema } from '../../views/schema/problem.ts'
 import { IndexSchema } from './common.ts'
 
 export const TimelineSchema = v.strictObject({
@@ -9,6 +10,7 @@ export const TimelineSchema = v.strictObject({
       time: TimestampSchema,
       level: v.picklist(['down', 'warn', 'busy', 'ok', 'off']),
       text: v.string(),
+      steps: StepsSchema,
       about: v.array(v.string()),
     }),
   ),

@@ -45,7 +45,7 @@ const planUnheardCopy = (placement: PlacementView, name: string): Acceptance => 
     (handover && { ...handover, from: handover.to, to: undefined })
   if (!transfer)
     throw new CommandError('conflict', `no volume ${name} has a standby copy or is being moved`, {
-      hint: 'see what the replicas wait for with: serfnode ps',
+      hint: [{ text: 'see what the replicas wait for with', command: 'serfnode ps' }],
     })
   const [from = '', to] = [transfer.from, transfer.to].map((id) =>
     id === undefined ? 'another host' : nameOfHost(placement, id),

@@ -41,7 +41,7 @@ export const chooseCopy = (
   throw new CommandError('conflict', `${service} has no complete copy${listing && ` ${wanted}`}`, {
     hint: listing
       ? `name one with --copy NAME:\n${listing}`
-      : 'see what there is: serfnode volume ls',
+      : [{ text: 'see what there is', command: 'serfnode volume ls' }],
   })
 }
 

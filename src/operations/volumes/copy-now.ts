@@ -1,5 +1,6 @@
 // Standby copies on request: `volume copy`, and the last copy of `stop`, `down` and `host drain`.
 
+import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
 import { printable } from '../../lib/terminal/printable.ts'
@@ -25,7 +26,10 @@ const listRenewed = ({ custody }: PlacementView): StandbyView[] =>
         ),
   )
 
-type CopySeries = Pick<StandbyView, 'id' | 'from' | 'to' | 'volumes' | 'services' | 'error'>
+type CopySeries = Pick<
+  StandbyView,
+  'id' | 'from' | 'to' | 'volumes' | 'services' | 'error' | 'steps'
+>
 
 /** Those of projects that are down, and whose `down` could not take a last copy. */
 const listUnfinished = ({ custody }: PlacementView): CopySeries[] =>
@@ -44,7 +48,9 @@ const requestCopy = async (
   const host = findHostView(placement, standby.from)
   requireVolumeFeature('requested-copies', [host])
   if (standby.to === undefined)
-    throw new CommandError('conflict', `no host can take a copy: ${standby.error}`)
+    throw new CommandError('conflict', `no host can take a copy: ${standby.error}`, {
+      steps: standby.steps,
+    })
   const subject = printable(`${listVolumes(standby)} to ${nameOfHost(placement, standby.to)}`)
   const access = await openHostAccess(cluster, host.id)
   const progress = createProgress(err)
@@ -79,7 +85,7 @@ export const takeLastCopies = async (
     await requestCopy(cluster, standby, undefined, context).catch((error: unknown) => {
       context.signal.throwIfAborted()
       const host = nameOfHost(cluster.placement, standby.from)
-      const warning = `no last copy of ${listVolumes(standby)} was taken, so the latest writes may be only on ${host}: ${describeError(error)}`
+      const warning = `no last copy of ${listVolumes(standby)} was taken, so the latest writes may be only on ${host}: ${describeError(error, commandPrefix(context))}`
       warn(context.err, printable(warning))
     })
   }

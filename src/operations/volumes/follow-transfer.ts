@@ -1,6 +1,7 @@
 // Follows a move, a promotion or an import. The hosts carry it out, so the command may be closed.
 
 import type { HostClient } from '../../connect/api/host-client.ts'
+import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { isHostReachable } from '../../connect/engine/host-engines.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { toServiceKey } from '../../lib/replica-key.ts'
@@ -9,8 +10,8 @@ import { createProgress } from '../../lib/terminal/progress.ts'
 import { pause } from '../../lib/time.ts'
 import type { HandoverView, MoveView } from '../../views/custody-view.ts'
 import {
-  describeHandover,
   describeMove,
+  formatHandover,
   isUnderWay,
   listVolumes,
   nameOfHost,
@@ -22,7 +23,9 @@ import type { StreamingContext } from '../context.ts'
 /** For a start, and for a transfer of which this host has not heard. Copying takes as long as it takes. */
 const TIMEOUT_MS = 600_000
 const POLL_MS = 200
-const GOES_ON = { hint: 'the hosts finish or undo it by themselves; see: serfnode ps' }
+const GOES_ON = {
+  hint: [{ text: 'the hosts finish or undo it by themselves; see', command: 'serfnode ps' }],
+}
 
 export const followTransfer = async (
   local: HostClient,
@@ -30,18 +33,19 @@ export const followTransfer = async (
   context: StreamingContext,
 ): Promise<void> => {
   const progress = createProgress(context.err)
+  const prefix = commandPrefix(context)
   let deadline = performance.now() + TIMEOUT_MS
   try {
     for await (const view of local.watch('/v1/hosts')) {
       const handover = view.custody?.handovers.find((each) => each.id === id)
       const copying = handover ? undefined : describeCopying(view, id)
       const step = handover
-        ? describeTakeover(view, handover)
+        ? describeTakeover(view, handover, prefix)
         : (copying ?? 'waiting for the hosts')
       if (handover && !step) {
         progress.done()
         return context.out.line(
-          printable(`${listVolumes(handover)}: ${describeHandover(handover, view)}`),
+          printable(`${listVolumes(handover)}: ${formatHandover(handover, view, prefix)}`),
         )
       }
       if (copying) deadline = performance.now() + TIMEOUT_MS
@@ -67,6 +71,7 @@ const describeCopying = (view: PlacementView, id: string): string | undefined =>
   if (move?.phase === 'failed') {
     throw new CommandError('failed', `could not move ${nameMove(move)}: ${move.error}`, {
       hint: `the data stays on ${nameOfHost(view, move.from)}`,
+      steps: move.steps,
     })
   }
   if (!move || !isUnderWay(move)) return undefined
@@ -75,12 +80,16 @@ const describeCopying = (view: PlacementView, id: string): string | undefined =>
 }
 
 /** Undefined once the services run on the new data, and the old data is set aside. */
-const describeTakeover = (view: PlacementView, handover: HandoverView): string | undefined => {
-  const { from, to, services, volumes, installed, kept, error } = handover
+const describeTakeover = (
+  view: PlacementView,
+  handover: HandoverView,
+  prefix: string,
+): string | undefined => {
+  const { from, to, services, volumes, installed, kept, error, steps } = handover
   const host = nameOfHost(view, to)
   assertReachable(view, to)
   if (!installed && error)
-    throw new CommandError('failed', `${host} cannot take over: ${error}`, GOES_ON)
+    throw new CommandError('failed', `${host} cannot take over: ${error}`, { ...GOES_ON, steps })
   if (!installed) return `${host} is taking over`
   const unready = view.replicas.find(
     (replica) =>
@@ -93,9 +102,9 @@ const describeTakeover = (view: PlacementView, handover: HandoverView): string |
   if (unready?.stuck || unready?.status?.crash_loop || unready?.status?.state === 'failed') {
     throw new CommandError(
       'failed',
-      `${replicaName(unready)} does not start on ${host}: ${replicaReason(unready)}`,
+      `${replicaName(unready)} does not start on ${host}: ${replicaReason(unready, prefix)}`,
       {
-        hint: describeHandover(handover, view),
+        hint: formatHandover(handover, view, prefix),
       },
     )
   }

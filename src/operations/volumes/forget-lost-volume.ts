@@ -1,3 +1,4 @@
+import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { requireHost } from '../../connect/nodes/find-host.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { toServiceKey } from '../../lib/replica-key.ts'
@@ -28,10 +29,10 @@ export const forgetLostVolume = async (
       hint:
         names.length > 0
           ? `missing volumes: ${[...new Set(names)].join(', ')}`
-          : 'see what the replicas wait for with: serfnode ps',
+          : [{ text: 'see what the replicas wait for with', command: 'serfnode ps' }],
     })
   }
-  await consent(describeForgetting(name, lost, placement))
+  await consent(describeForgetting(name, lost, placement, commandPrefix(context)))
   await forgetVolumes(host, isSelected)
 }
 
@@ -40,6 +41,7 @@ export const describeForgetting = (
   name: string,
   lost: readonly VolumeView[],
   placement: PlacementView,
+  prefix: string,
 ): string => {
   const names = lost.map(({ host }) => nameOfHost(placement, host))
   const services = new Set(lost.map(({ project, service }) => toServiceKey(project, service)))
@@ -47,7 +49,7 @@ export const describeForgetting = (
     ({ volumes, lacks }) => !lacks && lost.some((each) => volumes.includes(each.name)),
   )
   const alternative = copy
-    ? `; it has the copy ${describeCopy(copy, placement)}; to start on that instead: serfnode promote ${copy.services[0] ?? [...services][0]}`
+    ? `; it has the copy ${describeCopy(copy, placement)}; to start on that instead: ${prefix} promote ${copy.services[0] ?? [...services][0]}`
     : ''
   const other = lost.find((each) => each.substitute_host)?.substitute_host
   const substitute = other ? `the volume on ${nameOfHost(placement, other)}` : 'an empty volume'

@@ -47,7 +47,7 @@ export const openHostAccess = async (
   const host = findHostView(placement, hostId)
   if (!isHostReachable(host))
     throw new CommandError('conflict', `${host.name} ${describeUnreachable(host)}`, {
-      hint: 'see what you can do: serfnode alerts',
+      hint: [{ text: 'see what you can do', command: 'serfnode alerts' }],
     })
   const docker = host.id === placement.self ? local.docker : connectHostEngine(local, host)
   const node = await findHostNode(docker)

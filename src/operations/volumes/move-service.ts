@@ -1,4 +1,5 @@
 import type { HostClient } from '../../connect/api/host-client.ts'
+import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { listVolumes } from '../../views/diagnosis/custody-notes.ts'
@@ -22,7 +23,9 @@ export const moveService = async (
     await followTransfer(cluster.local, id, context)
   } finally {
     if (context.signal.aborted)
-      context.err.line(`the move goes on; to give it up: serfnode move --cancel ${service}`)
+      context.err.line(
+        `the move goes on; to give it up: ${commandPrefix(context)} move --cancel ${service}`,
+      )
   }
 }
 
@@ -74,7 +77,8 @@ export const moveAllData = async (
       await moveService({ local, placement }, { service: next.service, from }, context)
     } catch (error) {
       if (context.signal.aborted || !(error instanceof CommandError)) throw error
-      for (const line of formatError(error, context.err)) context.err.line(line)
+      for (const line of formatError(error, context.err, commandPrefix(context)))
+        context.err.line(line)
       isComplete = false
     }
   }

@@ -120,7 +120,7 @@ export const removeProjectVolumes = async (
   for (const volume of volumes) {
     const isOwn = originalLabels(volume)['com.docker.compose.project'] === scope.project
     if (isOwn && parseCopyName(volume.Name)?.role === 'superseded')
-      err.line(printable(`kept volume ${volume.Name}: only serfnode volume rm deletes old data`))
+      err.line(printable(`kept volume ${volume.Name}: only volume rm deletes old data`))
   }
   for (const { name, marker } of selectVolumes(volumes, scope)) {
     if (!(await removeVolumeAndCopyHelpers(docker, name))) {

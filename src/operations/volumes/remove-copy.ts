@@ -20,7 +20,12 @@ const refuseAbsentOldData = (name: string, { hosts, custody }: PlacementView): v
   )
   if (!away || parseCopyName(name)) return
   throw new CommandError('conflict', `the old data of ${name} is on ${away.name}, which is away`, {
-    hint: `when ${away.name} is back, it gives that data another name; see: serfnode volume ls`,
+    hint: [
+      {
+        text: `when ${away.name} is back, it gives that data another name; see`,
+        command: 'serfnode volume ls',
+      },
+    ],
   })
 }
 
@@ -50,7 +55,7 @@ export const removeCopy = async (
   }
   if (isAwaited || [...moves.filter(isUnderWay), ...standbys].some(({ id }) => id === copy.id))
     throw new CommandError('conflict', `${name} is still needed for a move or a standby copy`, {
-      hint: 'see: serfnode ps',
+      hint: [{ text: 'see', command: 'serfnode ps' }],
     })
   const access = await openHostAccess(cluster, volume.host_id)
   const promotion = handovers.find(({ id, taken }) => id === copy.id && taken)

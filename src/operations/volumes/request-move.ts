@@ -30,7 +30,7 @@ export const requestMove = async (
     await followTransfer(cluster.local, current.id, context)
   else if (hosts.length === 0)
     throw new CommandError('conflict', `${service} is on no host`, {
-      hint: `to see why: serfnode explain ${service}`,
+      hint: [{ text: 'to see why', command: `serfnode explain ${service}` }],
     })
   else if (sources.length === 0) context.err.line(printable(`${service} is on ${host} already`))
   else for (const from of sources) await moveService(cluster, { service, from, to }, context)

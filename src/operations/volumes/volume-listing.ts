@@ -134,7 +134,7 @@ export const requireVolume = async (
   const [first, second] = matches
   if (!first)
     throw new CommandError('not-found', `there is no volume ${name}${host ? ` on ${host}` : ''}`, {
-      hint: 'to list them: serfnode volume ls',
+      hint: [{ text: 'to list them', command: 'serfnode volume ls' }],
     })
   if (!second) return first
   throw new CommandError(

@@ -4,6 +4,7 @@ import { listLinkedServices, listUsers, listVolumesOn } from '../../scheduler/cu
 import { currentGeneration } from '../../scheduler/custody/handovers.ts'
 import { hasHeardFrom } from '../../scheduler/custody/holds.ts'
 import { type DataMove, isUnfinished, volumeNames } from '../../scheduler/custody/records.ts'
+import { SEE_PS } from '../../scheduler/custody/volume-steps.ts'
 import { SchedulerError } from '../../scheduler/desired-state.ts'
 import { resolveHostId } from '../../scheduler/host-spec.ts'
 import { hostName, volumeKey } from '../../scheduler/state.ts'
@@ -13,7 +14,7 @@ import { listVolumes } from '../../views/diagnosis/custody-notes.ts'
 import { checkMovable, checkTarget, chooseTarget } from './check-target.ts'
 import type { CustodyContext } from './custody-context.ts'
 import { chooseUnusedTarget, listOwnVolumes, planUnusedMove } from './plan-unused-move.ts'
-import { refusal } from './refusals.ts'
+import { type Obstacle, refusal } from './refusals.ts'
 
 const MAX_FINISHED_MOVES = 10
 
@@ -76,7 +77,7 @@ const findMoveSubject = (view: ClusterView, serviceKey: string) => {
   return { subject: serviceKey, services, volumes, obstacle: undefined }
 }
 
-const checkSource = (view: ClusterView, names: readonly string[]): string | undefined => {
+const checkSource = (view: ClusterView, names: readonly string[]): Obstacle | undefined => {
   const { self, state } = view
   const records = names.flatMap((name) => state.volumes.get(volumeKey(self, name)) ?? [])
   const lost = records.find(isLost)
@@ -89,7 +90,9 @@ const checkSource = (view: ClusterView, names: readonly string[]): string | unde
   const other = moves.filter(isUnfinished).find(overlaps)
   if (other) return `it is already moving to ${hostName(state, other.to)}`
   const unheard = standbys.filter(overlaps).find((series) => !hasHeardFrom(view, self, series))
-  return unheard?.to && `${hostName(state, unheard.to)} may have newer data; see: serfnode ps`
+  return (
+    unheard?.to && { text: `${hostName(state, unheard.to)} may have newer data`, steps: [SEE_PS] }
+  )
 }
 
 /** Why a move that is under way must be given up. `wasUnused`: no service used its volumes when it began. */
@@ -97,7 +100,7 @@ export const findMoveObstacle = (
   view: ClusterView,
   { volumes, to, generation }: DataMove,
   wasUnused: boolean,
-): string | undefined => {
+): Obstacle | undefined => {
   const { self, state } = view
   if (currentGeneration(state, volumes) >= generation) return 'its volumes were replaced meanwhile'
   const services = listUsers(state, volumes)

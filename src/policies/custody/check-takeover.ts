@@ -1,8 +1,11 @@
 // Whether services would run on a copy that this host has. Pure. A promotion asks this before it
 // commits, and the host publishes the answer while nothing is lost yet.
 
+import type { Advice } from '../../lib/steps.ts'
+import { shellQuote } from '../../lib/strings.ts'
 import { findStandbyPolicy, listSpecs } from '../../scheduler/custody/data-unit.ts'
 import type { StoredCopy } from '../../scheduler/custody/stored-copies.ts'
+import { toHostRemovalStep, toUpStep } from '../../scheduler/custody/volume-steps.ts'
 import { isDrained } from '../../scheduler/filters.ts'
 import { adviseOnEngine, isDegraded } from '../../scheduler/health/host-health.ts'
 import { isDown, quorumMargin } from '../../scheduler/liveness.ts'
@@ -13,7 +16,7 @@ import { isFetchOf, specCopies } from '../../spec/service/mounted-paths.ts'
 import { needsQuorum } from '../../spec/service/service-spec.ts'
 import { checkMovable, checkTarget } from './check-target.ts'
 
-type TakeoverRule = (view: ClusterView, copy: StoredCopy) => string | undefined
+type TakeoverRule = (view: ClusterView, copy: StoredCopy) => Advice | undefined
 
 /** Why the services would not run on the copy now, with the way out, and the code of its rule. */
 export const findTakeoverObstacle = (view: ClusterView, copy: StoredCopy) =>
@@ -25,7 +28,12 @@ export const findTakeoverObstacle = (view: ClusterView, copy: StoredCopy) =>
 export const checkTakeover: TakeoverRule = (view, copy) => findTakeoverObstacle(view, copy)?.reason
 
 const wholeSet: TakeoverRule = (_, { lacks }) =>
-  lacks && `it lacks the volume ${lacks}; to get at its files: serfnode volume export`
+  lacks
+    ? {
+        text: `it lacks the volume ${lacks}`,
+        steps: [{ text: 'to get at its files', command: 'serfnode volume export' }],
+      }
+    : undefined
 
 /** Services that stay on their host need nothing that they do not have. */
 const fittingHost: TakeoverRule = (view, { services, from, to }) => {
@@ -33,12 +41,19 @@ const fittingHost: TakeoverRule = (view, { services, from, to }) => {
   const name = hostName(state, to)
   const isGlobal = listSpecs(state, services).some(({ placement }) => placement.is_global)
   if (isDegraded(state, to))
-    return `${name} is degraded; ${adviseOnEngine(state.hosts.get(to)?.overload)}`
+    return { text: `${name} is degraded; ${adviseOnEngine(state.hosts.get(to)?.overload)}` }
   if (from === to && !isGlobal) return checkMovable(state, [])
-  if (isDrained(state, to)) return `${name} is drained; to end that: serfnode host undrain ${name}`
+  if (isDrained(state, to))
+    return {
+      text: `${name} is drained`,
+      steps: [{ text: 'to end that', command: `serfnode host undrain ${shellQuote(name)}` }],
+    }
   const unfit = checkTarget(view, services, from, to)
   return unfit
-    ? `${name} ${unfit}; change that on ${name}, or change the Compose file and run: serfnode up`
+    ? {
+        text: `${name} ${unfit}`,
+        steps: [toUpStep(`change that on ${name}, or change the Compose file and run`)],
+      }
     : checkMovable(state, services)
 }
 
@@ -54,11 +69,15 @@ const half: TakeoverRule = (view, { volumes }) =>
     : undefined
 
 /** A command that reads no code looks for `too few are up without` and `on_cut: majority` in this sentence. */
-const describeMissingHosts = (need: string, { state, liveness }: ClusterView): string => {
+const describeMissingHosts = (need: string, { state, liveness }: ClusterView): Advice => {
   const absent = [...liveness].flatMap(([id, each]) =>
     isDown(each) && each !== 'left' ? hostName(state, id) : [],
   )
-  return `${need}, and too few are up without ${absent.join(' and ')}; start or add a host, or remove those that are gone for good, not only cut off: serfnode host rm NAME`
+  const removal = 'start or add a host, or remove those that are gone for good, not only cut off'
+  return {
+    text: `${need}, and too few are up without ${absent.join(' and ')}`,
+    steps: [toHostRemovalStep(removal, 'NAME')],
+  }
 }
 
 /** A host with a copy fetches the images that it lacks, and keeps trying. */
@@ -71,10 +90,19 @@ const images: TakeoverRule = ({ state }, { services, to }) => {
 }
 
 /** A copy of project files is named by its relative path, and no image's name begins with a dot. */
-export const describeMissingImage = (host: string, image: string): string =>
+export const describeMissingImage = (host: string, image: string): Advice =>
   image.startsWith('.')
-    ? `${host} lacks the files ${image}, and tries to fetch them; if no host has them, run: serfnode up`
-    : `${host} lacks the image ${image}, and tries to fetch it; wait for that, as serfnode ps shows it; if no host or registry has it, load it there, or build it and run: serfnode up`
+    ? {
+        text: `${host} lacks the files ${image}, and tries to fetch them`,
+        steps: [toUpStep('if no host has them, run')],
+      }
+    : {
+        text: `${host} lacks the image ${image}, and tries to fetch it`,
+        steps: [
+          { text: 'wait for that, and see', command: 'serfnode ps' },
+          toUpStep('if no host or registry has it, load it there, or build it and run'),
+        ],
+      }
 
 /** By the `reason_code` of the refusal in the HTTP API. */
 const TAKEOVER_RULES = {

@@ -1,5 +1,6 @@
 // Whether services could run with their data on another host. Pure.
 
+import type { Advice } from '../../lib/steps.ts'
 import { listSpecs } from '../../scheduler/custody/data-unit.ts'
 import { describeAbsence } from '../../scheduler/departed-hosts.ts'
 import { checkConstraints, isDrained } from '../../scheduler/filters.ts'
@@ -8,7 +9,7 @@ import { isDegraded, isLowOnDisk } from '../../scheduler/health/host-health.ts'
 import { computeLoads } from '../../scheduler/scoring.ts'
 import { type ClusterState, hostName } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
-import { type Folder, listBinds, toConvertCommand } from '../../spec/service/folder-conversion.ts'
+import { type Folder, listBinds, toConvertStep } from '../../spec/service/folder-conversion.ts'
 import { hostBoundResources, type ServiceSpec } from '../../spec/service/service-spec.ts'
 import { checkHandoverSupport } from '../legacy/custody/refuse-old-hosts.ts'
 
@@ -16,15 +17,18 @@ import { checkHandoverSupport } from '../legacy/custody/refuse-old-hosts.ts'
 export const checkMovable = (
   state: ClusterState,
   services: readonly string[],
-): string | undefined => {
+): Advice | undefined => {
   const unsupported = checkHandoverSupport(state)
   if (unsupported) return unsupported
   for (const [index, spec] of listSpecs(state, services).entries()) {
     const { placement } = spec
     if (placement.is_global)
-      return `${services[index]} has mode: global, and so a volume on each host`
+      return { text: `${services[index]} has mode: global, and so a volume on each host` }
     if (placement.has_folder)
-      return `${services[index]} writes to a mounted folder, and only volumes can move; turn it into one: ${toConvertCommand(findWritableFolder(spec))}`
+      return {
+        text: `${services[index]} writes to a mounted folder, and only volumes can move`,
+        steps: [toConvertStep('turn it into one', findWritableFolder(spec))],
+      }
   }
   return undefined
 }

@@ -1,6 +1,7 @@
 // Moves, copies and hands over the volumes of one host. After each pass of the scheduler it finds
 // what the records ask of this host, so whatever a crash has interrupted is finished or undone.
 
+import type { Advice } from '../../lib/steps.ts'
 import { currentSession, hasHeardFrom } from '../../scheduler/custody/holds.ts'
 import { type DataMove, isUnfinished, volumeNames } from '../../scheduler/custody/records.ts'
 import { listCurrentSeries } from '../../scheduler/custody/standby-series.ts'
@@ -44,8 +45,13 @@ export const createCustodian = (options: CustodyOptions) => {
   const logTransfers = createTransferLog(context)
   let absences: ReadonlyMap<string, Absence> = new Map()
 
-  const noteError = (id: string) => (reason: string) =>
-    context.edit(({ errors }) => ({ errors: { ...errors, [id]: reason } }))
+  const noteError =
+    (id: string) =>
+    ({ text, steps }: Advice) =>
+      context.edit(({ errors, errorSteps }) => ({
+        errors: { ...errors, [id]: text },
+        errorSteps: { ...errorSteps, [id]: steps },
+      }))
 
   const updateOwnRecord = (view: ClusterView): void => {
     const { state, liveness } = view
@@ -55,6 +61,8 @@ export const createCustodian = (options: CustodyOptions) => {
       ...listDuties(view).map(({ handover }) => handover),
       ...listCurrentSeries(state).filter(({ from }) => absences.has(from)),
     ]
+    const keepOpen = <Value>(byId: Record<string, Value> = {}) =>
+      Object.fromEntries(Object.entries(byId).filter(([id]) => open.some((each) => each.id === id)))
     context.edit((own) => ({
       isCutOff,
       cutOffs: own.cutOffs + Number(isCutOff && !own.isCutOff),
@@ -67,11 +75,10 @@ export const createCustodian = (options: CustodyOptions) => {
         }),
       ),
       standbys: planSeries(view, own.standbys, { newId: context.newId, clock: table.now() }),
-      obstacles: listObstacles(view, absences, table.now()),
+      ...listObstacles(view, absences, table.now()),
       stopped: own.stopped.filter(tasks.isBusy),
-      errors: Object.fromEntries(
-        Object.entries(own.errors).filter(([id]) => open.some((each) => each.id === id)),
-      ),
+      errors: keepOpen(own.errors),
+      errorSteps: keepOpen(own.errorSteps),
     }))
     context.edit((own) => planCommitments(view, own, table.now()))
   }
@@ -81,7 +88,7 @@ export const createCustodian = (options: CustodyOptions) => {
     if (tasks.isActive(id)) return NEVER
     if (phase === 'committing') {
       const task = { key: id, volumes: volumeNames(volumes), run: () => commitMove(context, move) }
-      return tasks.offer(task, (error) => updateMove(context, id, { error }))
+      return tasks.offer(task, ({ text }) => updateMove(context, id, { error: text }))
     }
     const error = `${hostName(view.state, self)} or its node has restarted`
     if (hasHeardFrom(view, self, move)) updateMove(context, id, { phase: 'failed', error })

@@ -30,8 +30,10 @@ export const performDuty = async (
   const { self, table, driver } = context
   const unknown = handoverCodec.findUnknown(handover)
   if (unknown) {
-    const message = `this host's Serfnode is too old for ${unknown} of the handover; run: serfnode upgrade`
-    throw new SchedulerError('conflict', message)
+    const message = `this host's Serfnode is too old for ${unknown} of the handover`
+    throw new SchedulerError('conflict', message, {
+      steps: [{ text: 'run', command: 'serfnode upgrade' }],
+    })
   }
   const isHolder = handover.to === self
   // Otherwise a power cut would leave renamed volumes, and no record of why.

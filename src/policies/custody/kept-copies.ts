@@ -3,6 +3,7 @@
 
 import { findStandbyPolicy } from '../../scheduler/custody/data-unit.ts'
 import { hasOutlivedHost, isReplaced } from '../../scheduler/custody/orphaned-volumes.ts'
+import type { HostCustody } from '../../scheduler/custody/records.ts'
 import { listCurrentSeries } from '../../scheduler/custody/standby-series.ts'
 import { listCopyVolumes, listStoredCopies } from '../../scheduler/custody/stored-copies.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
@@ -17,19 +18,22 @@ export const listObstacles = (
   view: ClusterView,
   absences: ReadonlyMap<string, Absence>,
   clock: number,
-): Record<string, string> =>
-  Object.fromEntries(
-    listCurrentSeries(view.state).flatMap((series) => {
-      const copy = listStoredCopies(view.state).find(
-        ({ id, to, services }) => id === series.id && to === view.self && services.length > 0,
-      )
-      if (!copy) return []
-      const obstacle =
-        checkTakeover(withoutHost(view, series.from), copy) ??
-        findFailoverObstacle(view, series, absences.get(series.from)?.lostAt ?? clock)
-      return obstacle ? [[series.id, obstacle]] : []
-    }),
-  )
+): Pick<HostCustody, 'obstacles' | 'obstacleSteps'> => {
+  const found = listCurrentSeries(view.state).flatMap((series) => {
+    const copy = listStoredCopies(view.state).find(
+      ({ id, to, services }) => id === series.id && to === view.self && services.length > 0,
+    )
+    if (!copy) return []
+    const obstacle =
+      checkTakeover(withoutHost(view, series.from), copy) ??
+      findFailoverObstacle(view, series, absences.get(series.from)?.lostAt ?? clock)
+    return obstacle ? { id: series.id, ...obstacle } : []
+  })
+  return {
+    obstacles: Object.fromEntries(found.map(({ id, text }) => [id, text])),
+    obstacleSteps: Object.fromEntries(found.map(({ id, steps }) => [id, steps])),
+  }
+}
 
 /** In how many milliseconds the next copy on this host becomes too old for a failover. */
 export const findNextExpiry = ({ self, state }: ClusterView, clock: number): number =>

@@ -1,7 +1,7 @@
 // A move, which the host that has the data drives. Any failure before the phase `committing` starts
 // the services here again. From then on it can only be finished.
 
-import { describeError } from '../../lib/errors.ts'
+import { toAdvice } from '../../lib/errors.ts'
 import { listSpecs, listUsers } from '../../scheduler/custody/data-unit.ts'
 import { type DataMove, volumeNames } from '../../scheduler/custody/records.ts'
 import { updateRecord } from '../../scheduler/records/define-record.ts'
@@ -10,6 +10,7 @@ import type { ClusterView } from '../../scheduler/view.ts'
 import { withPathsOfHost } from '../../spec/service/mounted-paths.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import { type CustodyContext, untilJobsEnd, untilStopped } from './custody-context.ts'
+import { toFailure } from './refusals.ts'
 import { withResumption } from './resumption.ts'
 import type { MoveSession } from './volume-driver.ts'
 
@@ -55,7 +56,7 @@ export const runMove = async (
     const reason = signal.aborted ? signal.reason : error
     // Otherwise the node is stopping, and the next one finds the move interrupted.
     if (!context.signal.aborted)
-      updateMove(context, id, { phase: 'failed', error: describeError(reason) })
+      updateMove(context, id, { phase: 'failed', ...toFailure(toAdvice(reason)) })
   }
 }
 

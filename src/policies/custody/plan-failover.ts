@@ -1,9 +1,11 @@
 // When a copy on this host takes over by itself. Pure.
 
+import type { Advice } from '../../lib/steps.ts'
 import { findActivity } from '../../scheduler/custody/activity.ts'
 import { findMainService, findStandbyPolicy, listUsers } from '../../scheduler/custody/data-unit.ts'
 import { listCommitments } from '../../scheduler/custody/protection.ts'
 import type { HostedSeries } from '../../scheduler/custody/standby-series.ts'
+import { toPromoteStep } from '../../scheduler/custody/volume-steps.ts'
 import { recordsProtection } from '../../scheduler/legacy/custody/spec-protection.ts'
 import { isDown, quorumMargin } from '../../scheduler/liveness.ts'
 import { hostName } from '../../scheduler/state.ts'
@@ -54,23 +56,27 @@ export const findFailoverObstacle = (
   view: ClusterView,
   series: HostedSeries,
   lostAt: number,
-): string | undefined => {
+): Advice | undefined => {
   const { state, liveness } = view
   const { from, copy, volumes } = series
   const failover = findStandbyPolicy(state, volumes)?.failover
   if (!failover || !copy) return undefined
   const name = hostName(state, from)
   const service = findMainService(state, listUsers(state, volumes))
-  const byHand = `if ${name} will not come back, start on the copy, without any later writes: serfnode promote ${service}`
+  const byHand = toPromoteStep(`if ${name} will not come back, start on the copy`, service)
   if (liveness.get(from) === 'unattended')
-    return `the service still runs on ${name}, whose node is stopped; start that node`
+    return { text: `the service still runs on ${name}, whose node is stopped; start that node` }
   if (quorumMargin(withoutHost(view, from).liveness) <= 0)
-    return `failover needs more than half of the hosts, and too few are up without ${name}; start or add a host, or ${byHand}`
+    return {
+      text: `failover needs more than half of the hosts, and too few are up without ${name}`,
+      steps: [{ ...byHand, text: `start or add a host, or ${byHand.text}` }],
+    }
   // While that host is up, these are what a user has asked for, or pass by themselves.
   const exemption = findExemption(view, series)
-  if (exemption) return isDown(liveness.get(from)) ? `${exemption}; ${byHand}` : undefined
+  if (exemption)
+    return isDown(liveness.get(from)) ? { text: exemption, steps: [byHand] } : undefined
   return lostAt - copy.takenAt > failover.max_loss
-    ? `it is older than max_loss allows for a failover; ${byHand}`
+    ? { text: 'it is older than max_loss allows for a failover', steps: [byHand] }
     : undefined
 }
 

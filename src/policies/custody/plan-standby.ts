@@ -23,6 +23,7 @@ import { isLost } from '../../scheduler/volumes/lost-volumes.ts'
 import { isJob } from '../../spec/service/service-spec.ts'
 import type { StandbyPolicy } from '../../spec/service/standby.ts'
 import { checkMovable, chooseTarget, mayKeepCopy } from './check-target.ts'
+import { toFailure } from './refusals.ts'
 import { trackFailing } from './suspect-data.ts'
 
 /** Until the host of a new copy has listed its volumes. */
@@ -176,7 +177,7 @@ const chooseStandbyHost = (
   view: ClusterView,
   volumes: readonly DataVolume[],
   current: string | undefined,
-): Pick<StandbySeries, 'to' | 'error'> => {
+): Pick<StandbySeries, 'to' | 'error' | 'steps'> => {
   const { self, state, liveness } = view
   const services = listUsers(state, volumes)
   const named = findStandbyPolicy(state, volumes)?.host
@@ -192,5 +193,5 @@ const chooseStandbyHost = (
   if (isKept) return { to: current }
   const error =
     candidates.length === 0 ? `there is no host ${wanted}` : checkMovable(state, services)
-  return error ? { error } : chooseTarget(view, services, candidates)
+  return error ? toFailure(error) : chooseTarget(view, services, candidates)
 }

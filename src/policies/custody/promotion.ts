@@ -1,10 +1,12 @@
 // Gives the name of a volume to a standby copy or a superseded volume on this host.
 
 import { isDeepStrictEqual } from 'node:util'
+import { shellQuote } from '../../lib/strings.ts'
 import { listSpecs } from '../../scheduler/custody/data-unit.ts'
 import { currentGeneration, findOpenHandover } from '../../scheduler/custody/handovers.ts'
 import { type Handover, isUnfinished, volumeNames } from '../../scheduler/custody/records.ts'
 import { listStoredCopies, type StoredCopy } from '../../scheduler/custody/stored-copies.ts'
+import { SEE_PS, toHostRemovalStep } from '../../scheduler/custody/volume-steps.ts'
 import { SchedulerError } from '../../scheduler/desired-state.ts'
 import { adviseOnEngine, isDegraded } from '../../scheduler/health/host-health.ts'
 import { isDown, quorumMargin } from '../../scheduler/liveness.ts'
@@ -18,7 +20,7 @@ import { copyName } from '../../spec/service/volume-copies.ts'
 import { describeMissingImage, findTakeoverObstacle } from './check-takeover.ts'
 import type { CustodyContext } from './custody-context.ts'
 import { overlap } from './plan-standby.ts'
-import { refusal } from './refusals.ts'
+import { type Obstacle, refusal } from './refusals.ts'
 
 export type PromotionRequest = {
   /** That of a `StoredCopy`. */
@@ -31,7 +33,7 @@ export type PromotionRequest = {
   isFailover?: boolean
 }
 
-const refuse = (reason: string, code = 'other') => refusal('promote the copy', reason, code)
+const refuse = (reason: Obstacle, code = 'other') => refusal('promote the copy', reason, code)
 
 /** The copy on this host, if it may take over. Throws SchedulerError. */
 export const requirePromotable = (
@@ -54,18 +56,24 @@ export const requirePromotable = (
   return copy
 }
 
-const checkTransfers = (view: ClusterView, copy: StoredCopy): string | undefined => {
+const checkTransfers = (view: ClusterView, copy: StoredCopy): Obstacle | undefined => {
   const { self, state, liveness } = view
   const { id, from, volumes, services } = copy
   const [open] = volumes.flatMap(({ name }) => findOpenHandover(state, name, from) ?? [])
   const { promotions = [] } = state.custody.hosts.get(self) ?? {}
   if (open?.copy?.series === id || promotions.some((each) => overlap(each.volumes, volumes)))
-    return 'its volumes are already being replaced; see: serfnode ps'
+    return { text: 'its volumes are already being replaced', steps: [SEE_PS] }
   if (liveness.get(from) === 'up' && findMove(state, copy))
-    return `its volumes are being moved; to give that up: serfnode move --cancel ${services[0]}`
+    return {
+      text: 'its volumes are being moved',
+      steps: [{ text: 'to give that up', command: `serfnode move --cancel ${services[0]}` }],
+    }
   const name = hostName(state, from)
   return open?.via === 'move' && isDown(liveness.get(from)) && liveness.get(open.from) === 'up'
-    ? `${hostName(state, open.from)} still has the data that was moving to ${name}; if ${name} is gone for good, this starts on it: serfnode host rm ${name}`
+    ? {
+        text: `${hostName(state, open.from)} still has the data that was moving to ${name}`,
+        steps: [toHostRemovalStep(`if ${name} is gone for good, this starts on it`, name)],
+      }
     : undefined
 }
 
@@ -73,7 +81,7 @@ const checkCurrentHost = (
   { self, state, liveness }: ClusterView,
   { id, role, from, volumes, services }: StoredCopy,
   replace: boolean,
-): string | undefined => {
+): Obstacle | undefined => {
   const name = hostName(state, from)
   if (liveness.get(from) === 'unattended')
     return `the service still runs on ${name}, whose node is stopped; start that node, or switch ${name} off`
@@ -82,13 +90,14 @@ const checkCurrentHost = (
   if (isDegraded(state, from))
     return `the service may still run on ${name}, whose Docker engine does not answer; ${adviseOnEngine(state.hosts.get(from)?.overload)}, or switch ${name} off`
   if (replace) return undefined
-  return [
-    `${name} is not lost`,
-    from !== self && `to lose nothing: serfnode move ${services[0]} ${hostName(state, self)}`,
-    `to go back to older data, add: --copy ${copyName(volumes[0]?.name ?? '', role, id)}`,
-  ]
-    .filter(Boolean)
-    .join('; ')
+  const move = {
+    text: 'to lose nothing',
+    command: `serfnode move ${services[0]} ${shellQuote(hostName(state, self))}`,
+  }
+  const older = {
+    text: `to go back to older data, add: --copy ${copyName(volumes[0]?.name ?? '', role, id)}`,
+  }
+  return { text: `${name} is not lost`, steps: from === self ? [older] : [move, older] }
 }
 
 type CurrentData = Pick<Handover, 'from' | 'volumes'>
@@ -131,7 +140,7 @@ export const promote = async (
   const isUnchanged =
     isDeepStrictEqual(requirePromotable(view, request).volumes, volumes) &&
     currentGeneration(view.state, volumes) === currentGeneration(before.state, volumes)
-  if (!isUnchanged) throw refuse('its volumes were replaced meanwhile; see: serfnode ps')
+  if (!isUnchanged) throw refuse({ text: 'its volumes were replaced meanwhile', steps: [SEE_PS] })
   const handover: Handover = {
     id: context.newId(),
     volumes,
@@ -170,7 +179,10 @@ const prepareCopy = async (
   // This comes last, so that a host which is alive has no time to replace the copy.
   const takenAt = await driver.claimCopy(id, names)
   if (takenAt === undefined || takenAt < recorded)
-    throw refuse('it is incomplete or gone; see what else there is: serfnode volume ls')
+    throw refuse({
+      text: 'it is incomplete or gone',
+      steps: [{ text: 'see what else there is', command: 'serfnode volume ls' }],
+    })
   return { series: id, takenAt, isFinal: isFinal && takenAt === recorded }
 }
 

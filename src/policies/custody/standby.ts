@@ -20,6 +20,7 @@ import {
 import { type CustodyContext, untilJobsEnd, untilStopped } from './custody-context.ts'
 import { createHookJournal } from './owed-hooks.ts'
 import { findCopyDelay, listSuccessors, overlap } from './plan-standby.ts'
+import { type Obstacle, toFailure } from './refusals.ts'
 import { withResumption } from './resumption.ts'
 import { findSuspicion } from './suspect-data.ts'
 import type { SnapshotRequest } from './volume-driver.ts'
@@ -105,6 +106,7 @@ const sendCopy = async (
     updateSeries(context, id, {
       copy: { ...copy, isFinal, attempt },
       error: undefined,
+      steps: undefined,
       overrun: undefined,
       ...(isForced && { failing: undefined }),
     })
@@ -112,7 +114,7 @@ const sendCopy = async (
     if (error instanceof PauseOverrunError && !signal.aborted) {
       const [at, count] = [context.table.now(), (series.overrun?.count ?? 0) + 1]
       const overrun = { at, count, maxPause: method.max_pause }
-      updateSeries(context, id, { overrun, error: error.message })
+      updateSeries(context, id, { overrun, ...toFailure(error.message) })
     }
     throw error
   }
@@ -151,7 +153,7 @@ export const offerCopy = (
   if (to === undefined || !policy) return Number.POSITIVE_INFINITY
   const delayMs = findCopyDelay(view, series, policy, context.table.now())
   if (delayMs > 0) return context.now() + delayMs
-  const onError = (error: string): void => updateSeries(context, id, { error })
+  const onError = (error: Obstacle): void => updateSeries(context, id, toFailure(error))
   const findObstacle = (next: ClusterView) => findCopyObstacle(context, next, id)
   const obstacle =
     findObstacle(view) ?? (tasks.isActive(id) ? undefined : findSuspicion(view, series))
@@ -187,10 +189,15 @@ export const copyOnRequest = async (
     if (isFinal && takenAt !== previous?.takenAt && takenAt >= requestedAt) return
     const suspicion = !isForced && findSuspicion(current, series)
     if (suspicion) {
-      const advice = findStandbyPolicy(current.state, volumes)
-        ? `to copy it anyway, in place of the last good copy: serfnode volume copy --force ${volumes[0]?.service}`
-        : 'it is copied again once it is up and ready'
-      throw new SchedulerError('conflict', `${suspicion}, and its data may be broken; ${advice}`)
+      const step = findStandbyPolicy(current.state, volumes)
+        ? {
+            text: 'to copy it anyway, in place of the last good copy',
+            command: `serfnode volume copy --force ${volumes[0]?.service}`,
+          }
+        : { text: 'it is copied again once it is up and ready' }
+      throw new SchedulerError('conflict', `${suspicion}, and its data may be broken`, {
+        steps: [step],
+      })
     }
     const resumption = { to: series.to ?? '', maxAttempts: MAX_ATTEMPTS, signal }
     await withResumption(context, resumption, (stop) =>

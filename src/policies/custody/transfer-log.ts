@@ -1,3 +1,4 @@
+import { formatAdvice } from '../../lib/steps.ts'
 import { custodyCodec } from '../../scheduler/records/kinds.ts'
 import { type ClusterView, isSyncing } from '../../scheduler/view.ts'
 import { listTransferEvents } from '../../views/transfer-events.ts'
@@ -13,12 +14,12 @@ export const createTransferLog = ({ self, table, log }: CustodyContext) => {
   let known: ReadonlyMap<string, unknown> | undefined
   return (view: ClusterView): void => {
     const events = listTransferEvents(view)
-    for (const [key, { level, text, transfer }] of events) {
+    for (const [key, { level, transfer, ...advice }] of events) {
       const isNew = known ? !known.has(key) : isUnlogged(view, transfer.id)
       // What a host learns at its start may be long past, so it logs only its own part of that.
       const isRelevant = (known && !isSyncing(view)) || [transfer.from, transfer.to].includes(self)
       if (isNew && isRelevant)
-        log[level === 'warn' ? 'warn' : 'info']({ transfer: transfer.id }, text)
+        log[level === 'warn' ? 'warn' : 'info']({ transfer: transfer.id }, formatAdvice(advice))
     }
     known = events
   }

@@ -1,15 +1,17 @@
 // Runs background work on volumes, one task for each volume at a time.
-import { describeError } from '../../lib/errors.ts'
-import { SchedulerError } from '../../scheduler/desired-state.ts'
+
+import { toAdvice } from '../../lib/errors.ts'
+import type { Advice } from '../../lib/steps.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import type { CustodyOptions } from './custody-context.ts'
+import { type Obstacle, toConflict } from './refusals.ts'
 
 export type VolumeTask<Result = unknown> = {
   key: string
   volumes: readonly string[]
   run(signal: AbortSignal): Promise<Result>
   /** A reason aborts it. */
-  findObstacle?(view: ClusterView): string | undefined
+  findObstacle?(view: ClusterView): Obstacle | undefined
 }
 
 const FIRST_RETRY_MS = 5_000
@@ -41,7 +43,7 @@ export const createVolumeTasks = ({ now, wake, signal }: CustodyOptions) => {
     isActive: (key: string): boolean => [...active.keys()].some((task) => task.key === key),
     isBusy: (volume: string): boolean => listRivals([volume]).length > 0,
     /** Starts it if its volumes are free and it has not just failed. Returns when to ask again. */
-    offer: (task: VolumeTask, onError: (reason: string) => void): number => {
+    offer: (task: VolumeTask, onError: (reason: Advice) => void): number => {
       const retry = retries.get(task.key)
       if (retry && now() < retry.at) return retry.at
       if (listRivals(task.volumes).length > 0) return Number.POSITIVE_INFINITY
@@ -50,7 +52,7 @@ export const createVolumeTasks = ({ now, wake, signal }: CustodyOptions) => {
         (error: unknown) => {
           const delayMs = retry ? Math.min(MAX_RETRY_MS, 2 * retry.delayMs) : FIRST_RETRY_MS
           retries.set(task.key, { at: now() + delayMs, delayMs })
-          if (!signal.aborted) onError(describeError(error))
+          if (!signal.aborted) onError(toAdvice(error))
         },
       )
       return Number.POSITIVE_INFINITY
@@ -58,7 +60,7 @@ export const createVolumeTasks = ({ now, wake, signal }: CustodyOptions) => {
     abortObstructed: (view: ClusterView): void => {
       for (const [task, { controller }] of active) {
         const obstacle = task.findObstacle?.(view)
-        if (obstacle) controller.abort(new SchedulerError('conflict', obstacle))
+        if (obstacle) controller.abort(toConflict(obstacle))
       }
     },
   }

@@ -1,5 +1,6 @@
 // Why no standby copy would take over a unit with data by itself.
 
+import { formatAdvice } from '../../lib/steps.ts'
 import { findStandbyPolicy, listSpecs } from '../../scheduler/custody/data-unit.ts'
 import { listCurrentSeries } from '../../scheduler/custody/standby-series.ts'
 import { listStoredCopies } from '../../scheduler/custody/stored-copies.ts'
@@ -103,11 +104,21 @@ const findCopyCauses = (unit: StrandedUnit): RiskCause[] => {
   const series = findSeries(unit)
   const copy = listStoredCopies(after.state).find(({ id }) => id === series?.id)
   if (series?.error && !series.to)
-    return [{ code: 'other', subject: `the standby copy has no host: ${series.error}` }]
+    return [
+      {
+        code: 'other',
+        subject: `the standby copy has no host: ${formatAdvice({ text: series.error, steps: series.steps })}`,
+      },
+    ]
   if (!copy && awaitsFirstRun(unit)) return [{ code: 'no-run' }]
   if (!series || !copy || copy.lacks) return [{ code: 'no-copy' }]
   const obstacle = checkTakeover(after, copy) ?? findFailoverObstacle(after, series, clock)
   return obstacle
-    ? [{ code: 'other', subject: `the standby copy would not take over: ${obstacle}` }]
+    ? [
+        {
+          code: 'other',
+          subject: `the standby copy would not take over: ${formatAdvice(obstacle)}`,
+        },
+      ]
     : []
 }

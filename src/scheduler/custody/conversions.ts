@@ -1,6 +1,8 @@
 // Of a folder and the volume that it is converted to, only one may be mounted at any time.
+
 import type { Table } from '../../cluster/store/table.ts'
 import { projectOfKey, splitServiceKey } from '../../lib/replica-key.ts'
+import type { Advice } from '../../lib/steps.ts'
 import {
   awaitsUp,
   type FolderConversion,
@@ -8,7 +10,7 @@ import {
   folderName,
   isConverting,
   listFolderMounts,
-  toConvertCommand,
+  toConvertStep,
 } from '../../spec/service/folder-conversion.ts'
 import { isOneOffSpec, type ServiceSpec } from '../../spec/service/service-spec.ts'
 import { updateRecord } from '../records/define-record.ts'
@@ -18,7 +20,7 @@ import { findHolder } from './handovers.ts'
 
 type Subject = { conversion: FolderConversion; service: string; spec: ServiceSpec }
 
-type ConversionRule = (subject: Subject, state: ClusterState) => string | false | undefined
+type ConversionRule = (subject: Subject, state: ClusterState) => Advice | false | undefined
 
 const listSubjects = (state: ClusterState, serviceKey: string, spec: ServiceSpec): Subject[] => {
   const [project, service] = splitServiceKey(serviceKey)
@@ -35,18 +37,26 @@ const mountsVolume = ({ spec, conversion }: Omit<Subject, 'service'>): boolean =
 
 const underWay: ConversionRule = (subject) =>
   isConverting(subject.conversion) &&
-  (mountsFolder(subject) || mountsVolume(subject)) &&
-  `${folderName(subject.conversion)} is being turned into a volume; try again when that has ended`
+  (mountsFolder(subject) || mountsVolume(subject)) && {
+    text: `${folderName(subject.conversion)} is being turned into a volume; try again when that has ended`,
+  }
 
 const outdatedFolder: ConversionRule = ({ conversion, spec }) =>
   conversion.phase === 'done' &&
-  mountsFolder({ conversion, spec }) &&
-  `this version mounts ${folderName(conversion)}, whose data is now in the volume ${conversion.volume}; for the change to the file: ${toConvertCommand(conversion)}; to go back to the folder, add --cancel`
+  mountsFolder({ conversion, spec }) && {
+    text: `this version mounts ${folderName(conversion)}, whose data is now in the volume ${conversion.volume}`,
+    steps: [
+      toConvertStep('for the change to the file', conversion),
+      { text: 'to go back to the folder, add --cancel' },
+    ],
+  }
 
 const unfinishedVolume: ConversionRule = ({ conversion, spec }) =>
   conversion.phase === 'failed' &&
-  mountsVolume({ conversion, spec }) &&
-  `the volume ${conversion.volume} lacks the current data of ${folderName(conversion)} (${conversion.error}); with the folder deployed, run: ${toConvertCommand(conversion, conversion.key)}`
+  mountsVolume({ conversion, spec }) && {
+    text: `the volume ${conversion.volume} lacks the current data of ${folderName(conversion)} (${conversion.error})`,
+    steps: [toConvertStep('with the folder deployed, run', conversion, conversion.key)],
+  }
 
 /** Later on it is a lost volume like any other. */
 const missingVolume: ConversionRule = ({ conversion, spec }, state) => {
@@ -54,8 +64,10 @@ const missingVolume: ConversionRule = ({ conversion, spec }, state) => {
   if (!awaitsUp(conversion) || !mountsVolume({ conversion, spec })) return undefined
   const record = state.volumes.get(volumeKey(findHolder(state, volume) ?? '', volume))
   return (
-    record?.state !== 'used' &&
-    `the volume ${volume} is gone or incomplete; to copy the folder again: ${toConvertCommand(conversion, key)}`
+    record?.state !== 'used' && {
+      text: `the volume ${volume} is gone or incomplete`,
+      steps: [toConvertStep('to copy the folder again', conversion, key)],
+    }
   )
 }
 
@@ -74,8 +86,10 @@ const otherMount: ConversionRule = ({ conversion, service, spec }) => {
       ),
   )
   return (
-    wrong &&
-    `its data for ${wrong.target} is in the volume ${key}, which this version does not mount there; for the change to the file: ${toConvertCommand(conversion)}`
+    wrong && {
+      text: `its data for ${wrong.target} is in the volume ${key}, which this version does not mount there`,
+      steps: [toConvertStep('for the change to the file', conversion)],
+    }
   )
 }
 
@@ -86,7 +100,7 @@ export const checkConversions = (
   state: ClusterState,
   serviceKey: string,
   spec: ServiceSpec,
-): string | undefined =>
+): Advice | undefined =>
   listSubjects(state, serviceKey, spec).flatMap((subject) =>
     RULES.flatMap((rule) => rule(subject, state) || []),
   )[0]

@@ -1,7 +1,9 @@
 // When a replica must not run on a host for the sake of its data.
+
 import { memoizeByKey } from '../../lib/memoize.ts'
+import type { Advice } from '../../lib/steps.ts'
 import type { ServiceAssignment } from '../../runtime/replicas/assignments.ts'
-import { folderName, toConvertCommand } from '../../spec/service/folder-conversion.ts'
+import { folderName, toConvertStep } from '../../spec/service/folder-conversion.ts'
 import { isJob } from '../../spec/service/service-spec.ts'
 import { quorumMargin } from '../liveness.ts'
 import { isAtRest, type Slot } from '../slots.ts'
@@ -22,12 +24,14 @@ import { findBindingPolicy } from './protection.ts'
 import {
   type DataVolume,
   EMPTY_CUSTODY,
+  findError,
   type HostCustody,
   type HostSession,
   isUnfinished,
   volumeNames,
 } from './records.ts'
 import { listStoredCopies } from './stored-copies.ts'
+import { toAcceptStep } from './volume-steps.ts'
 
 type HoldView = Pick<ClusterView, 'state' | 'liveness'>
 
@@ -36,8 +40,9 @@ export type DataHold = {
   awaits: string
   /** A container that runs is removed. Otherwise only starts wait. */
   stops: boolean
-  /** Present if it may not end without a user. */
-  advice?: string | undefined
+  /** It has a `text` or `steps` if it may not end without a user. */
+  text?: string | undefined
+  steps?: Advice['steps']
 }
 
 const AWAITS_NEWER_DATA: DataHold = {
@@ -80,7 +85,7 @@ const handedOver: HoldRule = ({ state, replica, hostId, custody }) => {
     (name) => findOpenHandover(state, name, hostId) ?? [],
   )
   return (
-    open && { awaits: 'its data to be put in place', stops: true, advice: custody.errors[open.id] }
+    open && { awaits: 'its data to be put in place', stops: true, ...findError(custody, open.id) }
   )
 }
 
@@ -98,12 +103,13 @@ export const findFailoverRisk = (replica: VolumeUser, hostId: string, state: Clu
 const inMinority: HoldRule = ({ state, liveness, replica, hostId }) => {
   const risk = quorumMargin(liveness) < 0 && findFailoverRisk(replica, hostId, state)
   if (!risk) return undefined
-  const advice = `the others may take over with its standby copy; if you know that they are off: ${toAcceptCommand(risk.volumes)}`
-  return { awaits: 'more than half of the hosts to be reachable', stops: true, advice }
+  return {
+    awaits: 'more than half of the hosts to be reachable',
+    stops: true,
+    text: 'the others may take over with its standby copy',
+    steps: [toAcceptStep('if you know that they are off', risk.volumes)],
+  }
 }
-
-const toAcceptCommand = (volumes: readonly DataVolume[]): string =>
-  `serfnode volume accept ${(volumes.find(({ anonymous }) => !anonymous) ?? volumes[0])?.name}`
 
 export const currentSession = ({ hosts, custody }: ClusterState, hostId: string): HostSession => {
   const { cutOffs, relaxedAt } = custody.hosts.get(hostId) ?? EMPTY_CUSTODY
@@ -153,11 +159,11 @@ const unheard: HoldRule = (context) => {
       (each) => !hasHeardFrom(context, hostId, each),
     ) ?? {}
   if (to === undefined) return undefined
-  const advice = `if you know that it has not taken over: ${toAcceptCommand(volumes)}`
+  const step = toAcceptStep('if you know that it has not taken over', volumes)
   return {
     awaits: `${hostName(state, to)}, which may have newer data`,
     stops: false,
-    advice: liveness.get(to) === 'up' ? undefined : advice,
+    steps: liveness.get(to) === 'up' ? undefined : [step],
   }
 }
 
@@ -193,7 +199,7 @@ const lastPassOfMove: HoldRule = ({ state, replica, custody }) => {
     ({ phase }) => phase === 'stopping' || phase === 'committing',
   )
   return (
-    move && { awaits: `its move to ${hostName(state, move.to)}`, stops: true, advice: move.error }
+    move && { awaits: `its move to ${hostName(state, move.to)}`, stops: true, text: move.error }
   )
 }
 
@@ -204,7 +210,7 @@ const decidedHandover: HoldRule = ({ replica, custody }) => {
     decided && {
       awaits: 'its data to be put in place',
       stops: false,
-      advice: custody.errors[decided.id],
+      ...findError(custody, decided.id),
     }
   )
 }
@@ -219,11 +225,11 @@ const convertedFolder: HoldRule = ({ state, replica: { key, service, group = [] 
     (member) => findHoldingConversion(state, member.serviceKey, member.service.spec) ?? [],
   )
   if (!conversion) return undefined
-  const [folder, command] = [folderName(conversion), toConvertCommand(conversion)]
+  const folder = folderName(conversion)
   if (conversion.phase !== 'done')
-    return { awaits: `the conversion of ${folder}`, stops: true, advice: conversion.error }
-  const awaits = `serfnode up with the volume ${conversion.key} in place of ${folder}`
-  return { awaits, stops: true, advice: `for the change to the file: ${command}` }
+    return { awaits: `the conversion of ${folder}`, stops: true, text: conversion.error }
+  const awaits = `an up with the volume ${conversion.key} in place of ${folder}`
+  return { awaits, stops: true, steps: [toConvertStep('for the change to the file', conversion)] }
 }
 
 /** The first that applies gives the reason. */
@@ -240,14 +246,15 @@ const HOLD_RULES = [
 ]
 
 /** Why a replica does not run, if a user should know. No new run of a job is bound during any hold. */
-export const explainDataHold = (slot: Slot, view: HoldView): string | undefined => {
+export const explainDataHold = (slot: Slot, view: HoldView): Advice | undefined => {
   const { owner, service, run } = slot
   if (!owner || run || view.liveness.get(owner.host) !== 'up' || isAtRest(owner.claim, service))
     return undefined
   const hold = findDataHold(slot, owner.host, view)
   if (!hold || (!hold.stops && owner.claim.report?.serves)) return undefined
-  if (hold.advice) return `waits for ${hold.awaits}; ${hold.advice}`
-  return isJob(service.spec) ? `waits for ${hold.awaits}` : undefined
+  const { awaits, text, steps } = hold
+  if (!text && !steps && !isJob(service.spec)) return undefined
+  return { text: `waits for ${awaits}${text ? `; ${text}` : ''}`, steps }
 }
 
 /** Applies the holds, and has the image fetched for a service of which this host has a copy, or is getting one. */

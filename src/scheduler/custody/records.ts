@@ -1,14 +1,17 @@
 // The records that say which host has the current data of a volume. The stored names are the same.
 // docs/internals/custody.md explains them.
+
 import * as v from 'valibot'
 import {
   dictionary,
   FiniteNumberSchema,
   IntegerSchema,
   readonlyArray,
+  StoredStepsSchema,
   StringListSchema,
   UnixTimeSchema,
 } from '../../lib/json-schemas.ts'
+import type { Advice } from '../../lib/steps.ts'
 import type { FolderConversion } from '../../spec/service/folder-conversion.ts'
 import { StandbySchema } from '../../spec/service/standby.ts'
 import { VOLUME_NAME_PATTERN } from '../../spec/service/volume-copies.ts'
@@ -89,6 +92,8 @@ const DataMoveSchema = v.object({
   totalBytes: v.optional(FiniteNumberSchema),
   sentBytes: v.optional(FiniteNumberSchema),
   error: v.optional(v.string()),
+  /** What to do about `error`. */
+  steps: StoredStepsSchema,
 })
 
 /** `generation` is that of the handover in which it ends. */
@@ -116,6 +121,8 @@ const StandbySeriesSchema = v.object({
   /** How many copies were begun. */
   attempts: v.optional(IntegerSchema),
   error: v.optional(v.string()),
+  /** What to do about `error`. */
+  steps: StoredStepsSchema,
   /** The last `count` attempts needed a longer pause than `maxPause`, the latest at `at`. */
   overrun: v.optional(
     v.object({ at: UnixTimeSchema, count: IntegerSchema, maxPause: FiniteNumberSchema }),
@@ -181,12 +188,21 @@ export const HostCustodySchema = v.object({
   accepted: dictionary(SessionSchema),
   /** By the id of a handover or series: why this host has not done its part, or not failed over. */
   errors: dictionary(v.string()),
+  errorSteps: v.optional(dictionary(StoredStepsSchema)),
   /** The latest requests that this host has refused. `request` follows "to". */
   refusals: v.optional(
-    readonlyArray(v.object({ id: NameSchema, request: v.string(), reason: v.string() })),
+    readonlyArray(
+      v.object({
+        id: NameSchema,
+        request: v.string(),
+        reason: v.string(),
+        steps: StoredStepsSchema,
+      }),
+    ),
   ),
   /** By series: why its copy on this host would not take over from a lost host. */
   obstacles: v.optional(dictionary(v.string())),
+  obstacleSteps: v.optional(dictionary(StoredStepsSchema)),
   /** By series that has ended: when its copy on this host was taken, or 0 if it is incomplete. */
   outdated: v.optional(dictionary(UnixTimeSchema)),
 })
@@ -220,3 +236,18 @@ export const isUnfinished = ({ phase }: DataMove): boolean => phase !== 'done' &
 
 export const volumeNames = (volumes: readonly DataVolume[]): string[] =>
   volumes.map(({ name }) => name)
+
+/** Why that host has not done its part of a handover, or has not failed over to a series. */
+export const findError = (custody: HostCustody | undefined, id: string): Advice | undefined => {
+  const text = custody?.errors[id]
+  return text ? { text, steps: custody.errorSteps?.[id] } : undefined
+}
+
+/** Why that host's copy of a series would not take over. */
+export const findPublishedObstacle = (
+  custody: HostCustody | undefined,
+  id: string,
+): Advice | undefined => {
+  const text = custody?.obstacles?.[id]
+  return text ? { text, steps: custody.obstacleSteps?.[id] } : undefined
+}

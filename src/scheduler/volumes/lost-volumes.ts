@@ -1,12 +1,15 @@
 // Keeps a replica from starting while a volume that it has used is gone, and says what to do.
 
 import { toReplicaKey } from '../../lib/replica-key.ts'
+import type { Advice, NextStep } from '../../lib/steps.ts'
+import { shellQuote } from '../../lib/strings.ts'
 import type { ServiceAssignment } from '../../runtime/replicas/assignments.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import { findMainService } from '../custody/data-unit.ts'
 import { findHolder } from '../custody/handovers.ts'
 import { findSubstituteHost, isOrphaned } from '../custody/orphaned-volumes.ts'
 import { listCompleteCopies } from '../custody/stored-copies.ts'
+import { toHostRemovalStep, toPromoteStep, toUpStep } from '../custody/volume-steps.ts'
 import { isDown, type LivenessMap } from '../liveness.ts'
 import type { Slot } from '../slots.ts'
 import { type ClusterState, hostName, type VolumeRecord } from '../state.ts'
@@ -38,7 +41,7 @@ export const explainOrphans = (
   state: ClusterState,
   replicaKey: string,
   spec: ServiceSpec,
-): string | undefined => {
+): Advice | undefined => {
   const orphan = findVolumes(state, replicaKey, spec).find((volume) => isOrphaned(state, volume))
   return orphan && describeLoss(orphan, state)
 }
@@ -48,55 +51,96 @@ export const explainLostVolumes = (
   { key, service, owner, target, run, blocked }: Slot,
   state: ClusterState,
   liveness: LivenessMap,
-): string | undefined => {
+): Advice | undefined => {
   const volumes = findVolumes(state, key, service.spec)
   const hostId = owner?.host ?? target?.host ?? run?.host
   const lost = volumes.filter((volume) => volume.host === hostId && isLost(volume))
-  if (lost.length > 0) return lost.map((volume) => describeLoss(volume, state)).join('; ')
+  if (lost.length > 0) return describeLosses(lost, state)
   const orphans = explainOrphans(state, key, service.spec)
   if (orphans) return orphans
-  const stranded = blocked && volumes.find(({ host }) => hasRejoined(host, state, liveness))
-  if (!stranded) return blocked && explainDeparture(volumes, state, liveness)
-  const promotion = adviseCopy(stranded, state)
-  return `${describeVolume(stranded)} was on ${hostName(state, stranded.host)}, which has joined again as a new host; ${promotion ? `${promotion}; or ` : ''}restore it there if it is gone, or accept an empty one, and then run: serfnode host rm ${stranded.host}`
+  if (!blocked) return undefined
+  const stranded = volumes.find(({ host }) => hasRejoined(host, state, liveness))
+  if (!stranded) return explainDeparture(volumes, state, liveness)
+  const removal = 'restore it there if it is gone, or accept an empty one, and then run'
+  return {
+    text: `${describeVolume(stranded)} was on ${hostName(state, stranded.host)}, which has joined again as a new host`,
+    steps: listChoices(stranded, state, toHostRemovalStep(removal, stranded.host)),
+  }
 }
 
 const explainDeparture = (
   volumes: readonly VolumeRecord[],
   state: ClusterState,
   liveness: LivenessMap,
-): string | undefined => {
+): Advice | undefined => {
   const volume = volumes.find(
     ({ name, host }) => liveness.get(host) === 'left' && (findHolder(state, name) ?? host) === host,
   )
-  const promotion = volume && adviseCopy(volume, state)
-  if (!volume || !promotion) return undefined
+  if (!volume || listCompleteCopies(state, volume.name).length === 0) return undefined
   const host = hostName(state, volume.host)
-  return `${describeVolume(volume)} is on ${host}, which has left; ${promotion}; or add ${host} again, or give the volume up, beginning with: serfnode host rm ${host}`
+  const removal = `add ${host} again, or give the volume up, beginning with`
+  return {
+    text: `${describeVolume(volume)} is on ${host}, which has left`,
+    steps: listChoices(volume, state, toHostRemovalStep(removal, host)),
+  }
 }
 
-export const describeLoss = (volume: VolumeRecord, state: ClusterState): string => {
-  const [subject, host] = [describeVolume(volume), hostName(state, volume.host)]
-  const promotion = adviseCopy(volume, state)
-  const alternative = promotion ? `${promotion}; or ` : ''
+/** A step that several of the volumes share is given once. */
+const describeLosses = (volumes: readonly VolumeRecord[], state: ClusterState): Advice => {
+  const losses = volumes.map((volume) => describeLoss(volume, state))
+  const steps = losses.flatMap(({ steps = [] }) => steps)
+  return {
+    text: losses.map(({ text }) => text).join('; '),
+    steps: [...new Map(steps.map((step) => [step.command ?? step.text, step])).values()],
+  }
+}
+
+export const describeLoss = (volume: VolumeRecord, state: ClusterState): Advice => {
+  const subject = describeVolume(volume)
+  const host = hostName(state, volume.host)
+  const name = shellQuote(shortName(volume))
   if (volume.isRewound)
-    return `${subject} on ${host} may be older than its standby copy, as after restoring a snapshot of ${host}; ${alternative}keep it as it is: serfnode volume accept ${shortName(volume)}`
+    return {
+      text: `${subject} on ${host} may be older than its standby copy, as after restoring a snapshot of ${host}`,
+      steps: listChoices(volume, state, {
+        text: 'keep it as it is',
+        command: `serfnode volume accept ${name}`,
+        warning: 'goes without what only the copy has',
+      }),
+    }
   if (volume.state === 'restored')
-    return `${subject} was gone from ${host} and is back; when its data is complete, run: serfnode up`
-  const [loss, restore] = state.hosts.has(volume.host)
-    ? [`is gone from ${host}`, 'restore it there and run serfnode up']
-    : ['was on a removed host', 'import a backup']
+    return {
+      text: `${subject} was gone from ${host} and is back`,
+      steps: [toUpStep('when its data is complete, run')],
+    }
   const other = findSubstituteHost(state, volume)
-  const substitute = other ? `the one on ${hostName(state, other)}` : 'an empty one'
-  return `${subject} ${loss}; ${alternative}${restore}, or accept ${substitute}: serfnode volume forget ${shortName(volume)}`
+  const forgetting = {
+    text: `or accept ${other ? `the one on ${hostName(state, other)}` : 'an empty one'}`,
+    command: `serfnode volume forget ${name}`,
+    warning: `loses the data of ${name}`,
+  }
+  const [loss, restoring] = state.hosts.has(volume.host)
+    ? [`is gone from ${host}`, toUpStep('restore it there and run')]
+    : ['was on a removed host', { text: 'import a backup' }]
+  return {
+    text: `${subject} ${loss}`,
+    steps: [...listChoices(volume, state, restoring), forgetting],
+  }
 }
 
-const adviseCopy = ({ name, service }: VolumeRecord, state: ClusterState): string | undefined => {
+/** The promotion of a copy, if there is one, and then the other way out. */
+const listChoices = (
+  { name, service }: VolumeRecord,
+  state: ClusterState,
+  other: NextStep,
+): NextStep[] => {
   const [copy] = listCompleteCopies(state, name)
-  return (
-    copy &&
-    `use its copy on ${hostName(state, copy.to)}: serfnode promote ${findMainService(state, copy.services) ?? service}`
-  )
+  if (!copy) return [other]
+  const text = `use its copy on ${hostName(state, copy.to)}`
+  return [
+    toPromoteStep(text, findMainService(state, copy.services) ?? service),
+    { ...other, text: `or ${other.text}` },
+  ]
 }
 
 const shortName = ({ name, anonymous }: VolumeRecord): string =>

@@ -163,7 +163,7 @@ const awaitsNoSchedule: Rule = (service, { all }) =>
 
 const canUseStandby: Rule = (service, { project }) => {
   const obstacle = findStandbyObstacle(project, service)
-  return findIf(obstacle, ['volumes'], obstacle ?? '')
+  return obstacle ? [{ path: ['volumes'], message: obstacle.text, steps: obstacle.steps }] : []
 }
 
 const RULES: readonly Rule[] = [

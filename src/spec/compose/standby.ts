@@ -1,6 +1,8 @@
 // A service can start only on all its volumes, so the `standby` of one applies to all of them.
+
 import { isDeepStrictEqual } from 'node:util'
-import { toConvertCommand } from '../service/folder-conversion.ts'
+import type { Advice } from '../../lib/steps.ts'
+import { toConvertStep } from '../service/folder-conversion.ts'
 import { DEFAULT_CONSISTENCY, type StandbyPolicy } from '../service/standby.ts'
 import type { ComposeProject, ComposeService } from './model.ts'
 import { hostBinds } from './placement.ts'
@@ -64,28 +66,41 @@ const listLinkedVolumes = (project: ComposeProject, service: ComposeService): st
 export const findStandbyObstacle = (
   project: ComposeProject,
   service: ComposeService,
-): string | undefined => {
+): Advice | undefined => {
   const linked = listLinkedVolumes(project, service)
   const [standby, ...others] = listStandbys(project, linked).map(withDefaults)
   if (!standby) return undefined
   if (others.some((other) => !isDeepStrictEqual(other, standby)))
-    return `${linked.join(', ')} are copied together; give them the same standby, or give it to only one`
+    return {
+      text: `${linked.join(', ')} are copied together; give them the same standby, or give it to only one`,
+    }
   if (service.deploy?.mode === 'global')
-    return 'with mode: global each host has its own volume, so there can be no standby copy'
+    return {
+      text: 'with mode: global each host has its own volume, so there can be no standby copy',
+    }
   const source = hostBinds(service).find(({ read_only }) => !read_only)?.source
   if (source)
-    return `a standby copy would lack its mounted folder; mount it read-only, or leave out the standby until you have run: ${toConvertCommand({ source })}`
+    return {
+      text: 'a standby copy would lack its mounted folder',
+      steps: [
+        toConvertStep('mount it read-only, or leave out the standby until you have run', {
+          source,
+        }),
+      ],
+    }
   const foreign = linked.find((key) => {
     const { driver = 'local', driver_opts } = project.volumes?.[key] ?? {}
     return driver !== 'local' || driver_opts
   })
   if (foreign)
-    return `${foreign} has a driver or driver_opts, and only plain volumes can have a standby copy`
+    return {
+      text: `${foreign} has a driver or driver_opts, and only plain volumes can have a standby copy`,
+    }
   const hooked = standby.hook?.service
   const isMounted = listVolumeKeys(project.services[hooked ?? ''] ?? {}).some((key) =>
     linked.includes(key),
   )
   return hooked === undefined || isMounted
     ? undefined
-    : `the hook of its standby copy names ${hooked}, which is no service with that volume`
+    : { text: `the hook of its standby copy names ${hooked}, which is no service with that volume` }
 }

@@ -1,6 +1,8 @@
 // A mounted folder that `serfnode volume convert` turns into a volume, as it is stored and in the API.
+
 import * as v from 'valibot'
 import { described, describedString, type InferReadonly } from '../../lib/described-schemas.ts'
+import type { NextStep } from '../../lib/steps.ts'
 import { shellQuote } from '../../lib/strings.ts'
 import { listBindMounts } from './mounted-paths.ts'
 import type { ServiceSpec } from './service-spec.ts'
@@ -84,5 +86,10 @@ export const listFolderMounts = (spec: ServiceSpec, folder: Folder) =>
   })
 
 /** With the folder as one word of a shell. */
-export const toConvertCommand = (folder: Folder, ...args: string[]): string =>
-  ['serfnode volume convert', shellQuote(folderName(folder)), ...args].join(' ')
+export const toConvertStep = (text: string, folder: Folder, ...args: string[]): NextStep => ({
+  text,
+  command: `serfnode volume convert ${[folderName(folder), ...args].map(shellQuote).join(' ')}`,
+})
+
+export const toConvertCommand = (folder: Folder, ...args: string[]): string | undefined =>
+  toConvertStep('', folder, ...args).command

@@ -1,6 +1,8 @@
 // What people read about moves, standby copies and superseded volumes, and when a copy is too old.
 
 import { splitServiceKey } from '../../lib/replica-key.ts'
+import { formatAdvice, type NextStep } from '../../lib/steps.ts'
+import { toHostRemovalStep } from '../../scheduler/custody/volume-steps.ts'
 import { formatAge } from '../../spec/units.ts'
 import type { HandoverView, MoveView, StandbyView } from '../custody-view.ts'
 import type { PlacementView } from '../placement-view.ts'
@@ -37,24 +39,39 @@ export const describeMove = (move: MoveView, placement: Hosts): string => {
   return move.error ? `${state}; ${move.error}` : state
 }
 
+const findAbsentHolder = ({ to, copy }: StandbyView, { hosts }: Hosts) =>
+  copy && hosts.find(({ id, state }) => id === to && state === 'gone')
+
 /** The copy's host tells that, as long as it answers. */
 export const findTakeoverObstacle = (
-  { to, copy, obstacle }: StandbyView,
-  { hosts }: Hosts,
+  standby: StandbyView,
+  placement: Hosts,
 ): string | undefined => {
-  const away = hosts.find(({ id, state }) => id === to && state === 'gone')
-  if (!copy || !away) return obstacle
-  return `${away.name} is away; start it, or if it is gone for good: serfnode host rm ${away.name}`
+  const away = findAbsentHolder(standby, placement)
+  return away ? `${away.name} is away` : standby.obstacle
 }
 
-export const describeStandby = (standby: StandbyView, placement: Hosts, clock: number): string => {
+/** What to do about its error and its obstacle. The advice of a host that is away is outdated. */
+export const listStandbySteps = (standby: StandbyView, placement: Hosts): readonly NextStep[] => {
+  const away = findAbsentHolder(standby, placement)
+  return away
+    ? [toHostRemovalStep(`start ${away.name}, or if it is gone for good`, away.name)]
+    : (standby.steps ?? [])
+}
+
+export const describeStandby = (
+  standby: StandbyView,
+  placement: Hosts,
+  clock: number,
+  prefix?: string,
+): string => {
   const { to, copy, relaxing, error } = standby
   const where = to === undefined ? '' : ` on ${nameOfHost(placement, to)}`
   const state = copy
     ? `standby copy${where}, ${formatAge(clock - Date.parse(copy.taken))} old`
     : `no standby copy${where} yet`
   const obstacle = findTakeoverObstacle(standby, placement)
-  return [
+  const text = [
     state,
     copy?.final && 'taken after the stop',
     relaxing &&
@@ -64,6 +81,7 @@ export const describeStandby = (standby: StandbyView, placement: Hosts, clock: n
   ]
     .filter(Boolean)
     .join('; ')
+  return formatAdvice({ text, steps: listStandbySteps(standby, placement) }, prefix)
 }
 
 /** A move also sets aside what other hosts have under that name, which was not in use. */
@@ -96,6 +114,10 @@ export const describeHandover = (
     .join('; ')
 }
 
+/** With its steps. */
+export const formatHandover = (handover: HandoverView, placement: Hosts, prefix?: string): string =>
+  formatAdvice({ text: describeHandover(handover, placement), steps: handover.steps }, prefix)
+
 /** The newest copy that the service could start on. */
 export const findBestCopy = (
   { custody }: PlacementView,
@@ -122,7 +144,10 @@ export const findStaleCopies = ({ placement, clock }: DiagnosisInput): LinkedFau
           [taken && `it was taken at ${taken.slice(0, 19)}Z`, standby.error]
             .filter(Boolean)
             .join('; ') || undefined,
-        steps: [{ text: 'see the copies', command: 'serfnode volume ls' }],
+        steps: [
+          { text: 'see the copies', command: 'serfnode volume ls' },
+          ...(standby.error ? listStandbySteps(standby, placement) : []),
+        ],
         causes: [hostFaultId(standby.from)],
       }
     },

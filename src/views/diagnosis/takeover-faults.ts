@@ -8,6 +8,7 @@ import {
   findBestCopy,
   findTakeoverObstacle,
   listKeptPlaces,
+  listStandbySteps,
   listVolumes,
   nameOfHost,
 } from './custody-notes.ts'
@@ -32,6 +33,7 @@ export const findBlockedTakeovers = ({ placement }: DiagnosisInput): LinkedFault
       kind: 'takeover-blocked' as const,
       summary: `the standby copy of ${listVolumes(standby)} would not take over`,
       detail,
+      steps: listStandbySteps(standby, placement),
       causes: [from, to].map(hostFaultId),
     }
   })

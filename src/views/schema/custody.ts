@@ -6,6 +6,7 @@ import {
   TimestampSchema,
 } from '../../lib/described-schemas.ts'
 import { ConversionSchema } from '../../spec/service/folder-conversion.ts'
+import { StepsSchema } from './problem.ts'
 
 const transferEntries = {
   id: v.string(),
@@ -14,6 +15,7 @@ const transferEntries = {
   from: describedString('The id of a host.'),
   to: describedString('The id of a host.'),
   error: v.optional(v.string()),
+  steps: StepsSchema,
 }
 
 const FinalSchema = v.optional(

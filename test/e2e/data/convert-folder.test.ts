@@ -96,7 +96,7 @@ describe('a folder with PostgreSQL under a writer', { skip: noLab() }, () => {
   })
 
   test('is then mounted by neither start, restart, run nor up', async () => {
-    const waits = /waits for serfnode up with the volume data/
+    const waits = /waits for an up with the volume data/
     await refuses(h1, ['start', 'pg'], waits)
     await refuses(h1, ['restart', 'pg'], waits)
     await refuses(h1, ['compose', '-f', SHOP_FILE, 'run', '--no-deps', 'pg', 'true'], waits)

@@ -142,7 +142,7 @@ describe('a service with a named and an anonymous volume', { skip: noLab() }, ()
     await Promise.all([lab.kill('h1'), lab.kill('h2')])
     await untilPs(/^h1 +unreachable.*^h2 +unreachable/ms)
     for (const name of ['h1', 'h2']) await run(h3, 'host', 'rm', name, '--yes')
-    await untilPs(/was on a removed host; use its copy on h3: serfnode promote shop\/db/)
+    await untilPs(/was on a removed host; use its copy on h3 \(.*\): serfnode promote shop\/db/)
     await assert.rejects(
       run(h3, 'volume', 'forget', 'shop_data'),
       /has the copy \S+\.standby\S+ on h3/,

@@ -93,7 +93,10 @@ describe('host rm of a dead host', () => {
   test('starts nothing if a copy would not take over', async (t) => {
     const { succeed, refuses, running } = await loseFirst(t, { db, cache })
     await succeed('host drain h2')
-    await refuses('host rm h1 --promote --yes', /h2 is drained.*nothing was changed/s)
+    await refuses(
+      'host rm h1 --promote --yes',
+      /h2 is drained; .*: serfnode host undrain h2\n.*nothing was changed/s,
+    )
     assert.equal(await running(), '')
     await succeed('host rm h1 --no-promote --yes')
     assert.equal(await running(), 'cache')

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { describe, type TestContext, test } from 'node:test'
 import { DockerError } from '../../../src/drivers/docker/errors.ts'
 import { untilAborted } from '../../../src/lib/time.ts'
-import { assertNoStaleVolumes } from '../../../src/operations/volumes/convert/stale-volumes.ts'
+import { observeStaleVolumes } from '../../../src/operations/up/guards/stale-volumes.ts'
 import { openVolumeCluster } from '../../../src/operations/volumes/host-access.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
 import { serfnode } from '../../cli/harness.ts'
@@ -237,8 +237,12 @@ describe('volume convert --cancel', () => {
 describe('the first up with a converted volume', () => {
   const openUp = async (t: TestContext) => {
     const shop = await openShop(t)
-    const check = async (volume = 'shop_data') =>
-      assertNoStaleVolumes(await openVolumeCluster(shop.context()), [withData([volume])])
+    const check = async (volume = 'shop_data') => {
+      const { local: host, placement: cluster } = await openVolumeCluster(shop.context())
+      const connection = { host, cluster } as Parameters<typeof observeStaleVolumes>[1]
+      const [stale] = await observeStaleVolumes({ db: withData([volume]) }, connection)
+      if (stale) throw new Error(stale.reason)
+    }
     return { ...shop, check }
   }
 

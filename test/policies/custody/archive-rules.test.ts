@@ -176,7 +176,10 @@ describe('a snapshot', () => {
     assert.equal(findSnapshotObstacle(h1, request), undefined)
     const [key] = h1.state.volumes.keys()
     const volumes = changing(h1.state.volumes, key!, { state: 'lost' })
-    assert.match(`${findSnapshotObstacle(withState(h1, { volumes }), request)}`, /data.* h1/)
+    assert.match(
+      JSON.stringify(findSnapshotObstacle(withState(h1, { volumes }), request)),
+      /data.* h1.*volume forget/,
+    )
     const { handover } = planImport(h2, { id: ID, volumes: [{ name: 'data' }] }, 0)
     const arriving = withState(h2, { custody: { ...h2.state.custody, handovers: [handover] } })
     assert.match(`${findSnapshotObstacle(arriving, request)}`, /being moved or replaced/)

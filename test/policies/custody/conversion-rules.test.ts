@@ -6,6 +6,7 @@ import type { ClusterView } from '../../../src/scheduler/view.ts'
 import type { FolderConversion } from '../../../src/spec/service/folder-conversion.ts'
 import type { ServiceSpec } from '../../../src/spec/service/service-spec.ts'
 import { job } from '../../scheduler/job-fixtures.ts'
+import { printing } from './promoting.ts'
 import { type CustodySimulation, simulateCustody, withData } from './simulated-custody.ts'
 
 const SOURCE = '/srv/shop/data'
@@ -59,7 +60,10 @@ describe('the plan of a conversion', () => {
     )
     assert.equal(planIn(sim.host('h1').view!, { source: '/srv/other' }).host, 'h2')
     assert.throws(() => planIn(sim.host('h1').view!, { source: '/typo' }), /they mount \/srv/)
-    assert.throws(() => planIn(sim.host('h1').view!, { project: 'x' }), /first run serfnode up/)
+    assert.throws(
+      () => planIn(sim.host('h1').view!, { project: 'x' }),
+      printing(/first deploy .*: serfnode up$/),
+    )
   })
 
   test('ignores services that are being removed, and other folders of other projects', async () => {

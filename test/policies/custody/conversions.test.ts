@@ -7,6 +7,7 @@ import { planAnchors } from '../../../src/scheduler/volumes/plan-anchors.ts'
 import { forgetVolumes } from '../../../src/scheduler/volumes/volume-edits.ts'
 import type { ServiceSpec } from '../../../src/spec/service/service-spec.ts'
 import { toTransferId } from '../../../src/spec/service/volume-copies.ts'
+import { printing } from './promoting.ts'
 import { type CustodySimulation, simulateCustody, withData } from './simulated-custody.ts'
 
 const SOURCE = '/srv/shop/data'
@@ -83,7 +84,7 @@ describe('a converted folder', () => {
     await sim.run(40_000)
     assert.deepEqual(sim.where('app'), [])
     const request = { serviceKey: 'shop/app', spec: onFolder(), usesLocalPath: false }
-    assert.throws(() => placeOneOff(sim.host('h2').view!, request), /waits for serfnode up/)
+    assert.throws(() => placeOneOff(sim.host('h2').view!, request), /waits for an up with/)
     await switchOver(sim)
   })
 
@@ -121,7 +122,7 @@ describe('a converted folder', () => {
     assert.throws(() => sim.up('h1', { app: onVolume() }), UNFINISHED)
     await switchOver(await converted(sim))
     assert.deepEqual(sim.having('superseded', 'files'), ['h1'])
-    assert.throws(() => cancel(sim), /offline: serfnode down app -p shop$/)
+    assert.throws(() => cancel(sim), printing(/offline: serfnode down app -p shop$/))
   })
 
   test('may be mounted again after down -v', async () => {

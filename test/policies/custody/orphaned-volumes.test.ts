@@ -4,9 +4,10 @@ import { describeForgetting } from '../../../src/operations/volumes/forget-lost-
 import { updateHostSpec } from '../../../src/scheduler/host-spec.ts'
 import { placeOneOff } from '../../../src/scheduler/place-one-off.ts'
 import { forgetVolumes } from '../../../src/scheduler/volumes/volume-edits.ts'
+import { formatStuck } from '../../../src/views/text/replica-labels.ts'
 import { IMAGE_WITH_VOLUME } from '../../scheduler/simulated-mounts.ts'
 import { down } from '../simulated-policies.ts'
-import { detailOf, lose, placementOf, promoteDb } from './promoting.ts'
+import { detailOf, lose, placementOf, printing, promoteDb } from './promoting.ts'
 import {
   type CustodySimulation,
   simulateCustody,
@@ -16,7 +17,7 @@ import {
 
 const db = withStandby()
 const CHOICE =
-  /was on a removed host; use its copy on h\d: serfnode promote shop\/db;.*volume forget/
+  /was on a removed host; use its copy on h\d \(loses any later writes\): serfnode promote shop\/db;.*volume forget/
 
 const remove = async (sim: CustodySimulation, id = 'h1'): Promise<void> => {
   await lose(sim, id)
@@ -26,7 +27,7 @@ const remove = async (sim: CustodySimulation, id = 'h1'): Promise<void> => {
 
 const assertWaits = (sim: CustodySimulation, reason = CHOICE): void => {
   assert.deepEqual(sim.where('db'), [])
-  assert.match(`${placementOf(sim).replicas[0]?.stuck}`, reason)
+  assert.match(`${formatStuck(placementOf(sim).replicas[0]!)}`, reason)
 }
 
 const recordedHosts = (sim: CustodySimulation): string[] => [
@@ -39,7 +40,7 @@ describe('after the host of its data is removed, a service', () => {
     await remove(sim)
     assertWaits(sim)
     const oneOff = { serviceKey: 'shop/db', spec: db, usesLocalPath: false }
-    assert.throws(() => placeOneOff(sim.host('h3').view!, oneOff), CHOICE)
+    assert.throws(() => placeOneOff(sim.host('h3').view!, oneOff), printing(CHOICE))
     await promoteDb(sim)
     await sim.servesOn('h2')
     assert.match(detailOf(sim, 'promoted'), /on no host of the cluster/)
@@ -90,7 +91,10 @@ describe('after the host of its data is removed, a service', () => {
     await sim.run(2_000)
     await lose(sim, 'h1')
     await deploy()
-    assertWaits(sim, /h1, which has left; use its copy on h2: serfnode promote shop\/db/)
+    assertWaits(
+      sim,
+      /h1, which has left; use its copy on h2 \(loses any later writes\): serfnode promote shop\/db/,
+    )
     down(sim, 'h3')
     await remove(sim)
     await deploy()
@@ -137,10 +141,13 @@ describe('if the machine has joined again with a new id and a volume of that nam
     const sim = await rejoin(db)
     assertWaits(
       sim,
-      /joined again as a new host; use its copy on h2: serfnode promote shop\/db; or /,
+      /joined again as a new host; use its copy on h2 \(loses any later writes\): serfnode promote shop\/db; or /,
     )
     await remove(sim)
-    assertWaits(sim, /serfnode promote shop\/db;.*accept the one on h3: serfnode volume forget/)
+    assertWaits(
+      sim,
+      /serfnode promote shop\/db;.*accept the one on h3 \(loses.*\): serfnode volume forget/,
+    )
     await promoteDb(sim)
     await sim.servesOn('h2')
   })
@@ -160,8 +167,8 @@ describe('if the machine has joined again with a new id and a volume of that nam
     await remove(sim)
     const placement = placementOf(sim)
     assert.match(
-      describeForgetting('data', placement.volumes ?? [], placement),
-      /shop\/db will start with the volume on h3 in place of data.*serfnode promote shop\/db/,
+      describeForgetting('data', placement.volumes ?? [], placement, 'serfnode -c shop'),
+      /shop\/db will start with the volume on h3 in place of data.*serfnode -c shop promote shop\/db/,
     )
     sim.ledger.acknowledged.clear()
     sim.on('h3', (table, view) => forgetVolumes(table, view, () => true))

@@ -1,4 +1,7 @@
 // What a user sees of a simulated cluster, and the steps of `serfnode promote`.
+import assert from 'node:assert/strict'
+import { describeError } from '../../../src/lib/errors.ts'
+import { formatAdvice } from '../../../src/lib/steps.ts'
 import { chooseCopy, describePromotion } from '../../../src/operations/volumes/choose-copy.ts'
 import { diagnoseCluster } from '../../../src/views/diagnosis/cluster-diagnosis.ts'
 import type { ProblemKind } from '../../../src/views/diagnosis/problem.ts'
@@ -14,13 +17,29 @@ const look = (sim: CustodySimulation) => {
 
 export const placementOf = (sim: CustodySimulation) => look(sim).placement
 
-/** Empty without such a fault. */
+/** With its steps. Empty without such a fault. */
 export const detailOf = (sim: CustodySimulation, kind: ProblemKind, laterMs = 0): string => {
   const input = look(sim)
   return diagnoseCluster({ ...input, clock: input.clock + laterMs })
     .flatMap((problem) => [problem, ...problem.symptoms])
-    .flatMap((fault) => (fault.kind === kind ? `${fault.detail}` : []))
+    .flatMap((fault) =>
+      fault.kind === kind ? formatAdvice({ text: `${fault.detail}`, steps: fault.steps }) : [],
+    )
     .join('\n')
+}
+
+/** For `assert.throws` and `assert.rejects`: the error as it is printed, with its steps. */
+export const printing =
+  (pattern: RegExp) =>
+  (error: unknown): true => {
+    assert.match(describeError(error), pattern)
+    return true
+  }
+
+/** Why the first replica waits, as that host sees it, with the steps. */
+export const blockOf = (sim: CustodySimulation, id: string): string => {
+  const { blocked = '', steps } = sim.host(id).view!.slots[0]!
+  return formatAdvice({ text: blocked, steps })
 }
 
 export const lose = async (sim: CustodySimulation, ...ids: string[]): Promise<void> => {

@@ -6,6 +6,7 @@ import { deleteServices } from '../../../src/scheduler/desired-state.ts'
 import type { ServiceSpec } from '../../../src/spec/service/service-spec.ts'
 import { toCustodyView } from '../../../src/views/custody-view.ts'
 import { engineLabelsOf, type HostVersion } from '../../support/host-versions.ts'
+import { blockOf } from './promoting.ts'
 import {
   type CustodySimulation,
   FAILOVER,
@@ -194,7 +195,7 @@ describe('in a partition', () => {
         await sim.run(delayMs)
         await up(sim, { db })
         await sim.until(() => sim.where('db').includes('h2'), 150_000)
-        assert.match(sim.host('h1').view!.slots[0]!.blocked!, /may take over.*volume accept data/)
+        assert.match(blockOf(sim, 'h1'), /may take over.*volume accept data/)
         heal()
         assert.equal(await sim.settle(), 'h2')
       })

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { acceptRestoredVolumes } from '../../../src/scheduler/volumes/volume-edits.ts'
+import { formatStuck } from '../../../src/views/text/replica-labels.ts'
 import { lose, placementOf, promoteDb } from './promoting.ts'
 import { includesRows } from './row-ledger.ts'
 import { type CustodySimulation, simulateCustody, withStandby } from './simulated-custody.ts'
@@ -31,7 +32,7 @@ const restoreSnapshot = async (
 
 const assertWaits = (sim: CustodySimulation): void => {
   assert.deepEqual(sim.where('db'), [])
-  assert.match(`${placementOf(sim).replicas[0]?.stuck}`, CHOICE)
+  assert.match(`${formatStuck(placementOf(sim).replicas[0]!)}`, CHOICE)
 }
 
 describe('a service whose host comes back with a disk that is older than its standby copy', () => {

@@ -4,6 +4,7 @@ import { mayKeepCopy } from '../../../src/policies/custody/check-target.ts'
 import { forgetVolumes } from '../../../src/scheduler/volumes/volume-edits.ts'
 import { findStaleCopies } from '../../../src/views/diagnosis/custody-notes.ts'
 import { toPlacementView } from '../../../src/views/placement-view.ts'
+import { blockOf } from './promoting.ts'
 import { includesRows } from './row-ledger.ts'
 import {
   type CustodySimulation,
@@ -101,10 +102,7 @@ describe('a standby copy', () => {
       sim.inject('power cut', 'h1')()
       await sim.run(30_000)
       assert.deepEqual(sim.where('db'), [])
-      assert.match(
-        sim.host('h1').view!.slots[0]!.blocked!,
-        /h2, which may have newer data.*accept data/,
-      )
+      assert.match(blockOf(sim, 'h1'), /h2, which may have newer data.*accept data/)
       sim.ask('h1', (custodian, view) => custodian.accept(view, 'data'))
       await sim.run(6_000)
       assert.deepEqual(sim.where('db'), ['h1'])

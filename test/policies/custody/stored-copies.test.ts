@@ -3,7 +3,7 @@ import { describe, test } from 'node:test'
 import { chooseCopy } from '../../../src/operations/volumes/choose-copy.ts'
 import type { ServiceSpec } from '../../../src/spec/service/service-spec.ts'
 import { IMAGE_WITH_VOLUME } from '../../scheduler/simulated-mounts.ts'
-import { detailOf, findVolume, lose, placementOf, promoteDb } from './promoting.ts'
+import { detailOf, findVolume, lose, placementOf, printing, promoteDb } from './promoting.ts'
 import { includesRows } from './row-ledger.ts'
 import { simulateCustody, withData, withStandby } from './simulated-custody.ts'
 
@@ -67,7 +67,7 @@ describe('if the new host dies just after a move, promote', () => {
     sim.move('h1', 'h3')
     await sim.until(() => sim.lastMove()?.phase === 'committing')
     await lose(sim, 'h3')
-    await assert.rejects(promoteDb(sim), /h1 still has the data.*serfnode host rm h3/)
+    await assert.rejects(promoteDb(sim), printing(/h1 still has the data.*serfnode host rm h3/))
   })
 })
 
@@ -75,7 +75,7 @@ describe('while the host of the data is up, promote', () => {
   test('goes back to a copy only by its name, and that can be undone', async () => {
     const { sim } = await justMoved(withData())
     const rows = sim.rows('h3')
-    await assert.rejects(promoteDb(sim), /h3 is not lost.*--copy data.superseded/)
+    await assert.rejects(promoteDb(sim), printing(/h3 is not lost.*--copy data.superseded/))
     assert.equal(detailOf(sim, 'promoted'), '')
     const question = await promoteDb(sim, findVolume(sim, 'h1', 'data.superseded'))
     assert.match(question, /the present data on h3 is kept/)
@@ -114,7 +114,10 @@ describe('while the host of the data is up, promote', () => {
     const sim = await simulateCustody({ db: withStandby() })
     sim.move('h1', 'h3')
     await sim.run(1_000)
-    await assert.rejects(promoteDb(sim, findVolume(sim, 'h2', 'data.standby')), /move --cancel/)
+    await assert.rejects(
+      promoteDb(sim, findVolume(sim, 'h2', 'data.standby')),
+      printing(/move --cancel/),
+    )
   })
 })
 

@@ -4,7 +4,7 @@ import { toProblem } from '../../../src/api/server/problem.ts'
 import { withQuorumCode } from '../../../src/connect/legacy/reason-codes.ts'
 import { updateHostSpec } from '../../../src/scheduler/host-spec.ts'
 import type { ServiceSpec } from '../../../src/spec/service/service-spec.ts'
-import { detailOf, lose, placementOf, promoteDb } from './promoting.ts'
+import { detailOf, lose, placementOf, printing, promoteDb } from './promoting.ts'
 import {
   type CustodySimulation,
   FAILOVER,
@@ -23,7 +23,7 @@ const placed = (db: ServiceSpec, changes: Partial<ServiceSpec['placement']>): Se
 const warning = (sim: CustodySimulation): string => detailOf(sim, 'takeover-blocked')
 
 const assertRefused = async (sim: CustodySimulation, reason: RegExp): Promise<void> => {
-  await assert.rejects(promoteDb(sim), reason)
+  await assert.rejects(promoteDb(sim), printing(reason))
   assert.deepEqual([placementOf(sim).custody?.handovers, sim.having()], [[], ['h1']])
 }
 
@@ -176,9 +176,12 @@ test('a failover is a problem for an hour, which says what is lost and where tha
   await sim.run(FAILOVER.max_loss + 10_000)
   assert.equal(warning(sim), '')
   await sim.servesOn('h2', FAILOVER.after)
-  assert.match(detailOf(sim, 'promoted'), /between \S+Z and \S+Z; that is only in data on h1$/)
+  assert.match(
+    detailOf(sim, 'promoted'),
+    /between \S+Z and \S+Z; that is only in data on h1; to find/,
+  )
   sim.boot('h1')
   await sim.settle()
-  assert.match(detailOf(sim, 'promoted', 3_500_000), /only in data\.superseded-\S+ on h1$/)
+  assert.match(detailOf(sim, 'promoted', 3_500_000), /only in data\.superseded-\S+ on h1; /)
   assert.equal(detailOf(sim, 'promoted', 3_600_000), '')
 })

@@ -60,7 +60,8 @@ describe('the log of a host', () => {
     await sim.run(5_000)
     assert.throws(() => sim.move('h3', 'h2'), /cannot move shop\/db: it has no volume on h3/)
     await sim.run(30_000)
-    const promotion = /^h2 has refused a user's request to promote its copy of data: h1 is not lost/
+    const promotion =
+      /^h2 has refused a user's request to promote its copy of data: h1 is not lost; .*: serfnode move shop\/db h2;/
     const move = /^h3 has refused a user's request to move shop\/db to h2: it has no volume on h3/
     for (const id of ['h1', 'h2']) assertLog(sim, id, [promotion, promotion, move])
   })
@@ -99,7 +100,7 @@ describe('the log of a host', () => {
     await lose(sim, 'h1')
     await sim.run(200_000)
     assertLog(sim, 'h2', [
-      /^the automatic failover of data from h1 to h2 is refused: failover needs more than half/,
+      /^the automatic failover of data from h1 to h2 is refused: failover needs more than half.*: serfnode promote shop\/db$/,
     ])
   })
 

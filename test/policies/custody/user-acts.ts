@@ -1,4 +1,5 @@
 // What operators ordinarily do to the service `db`, in the steps that the commands take.
+import { describeError } from '../../../src/lib/errors.ts'
 import { rollbackService } from '../../../src/scheduler/releases/roll-back.ts'
 import { down } from '../simulated-policies.ts'
 import type { CustodySimulation } from './simulated-custody.ts'
@@ -9,7 +10,7 @@ export const copyNow = async (sim: CustodySimulation, id = 'h1', isForced = fals
   let isDone = false
   const result = sim
     .ask(id, (custodian, view) => custodian.copy(view, series?.id ?? '', isForced))
-    .then(confirm, String)
+    .then(confirm, describeError)
     .finally(() => {
       isDone = true
     })

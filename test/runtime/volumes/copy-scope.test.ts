@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, type TestContext, test } from 'node:test'
+import { describeError } from '../../../src/lib/errors.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
 import {
   installVolume,
@@ -165,7 +166,7 @@ describe('the last standby copy', () => {
     }
     const outcome = await sendStandbyCopy(engine as never, engine, request, t.signal).then(
       () => 'sent',
-      (error: Error) => error.message,
+      describeError,
     )
     // Each step is made for both volumes in turn.
     const steps = engine.steps.filter((step) => /^(keep|commit)/.test(step))
@@ -187,7 +188,7 @@ describe('the last standby copy', () => {
     [
       'stays if all volumes have become empty',
       { filled: ['standby'] },
-      'keep 100, all volumes are empty, so the last copy is kept; if that is intended, give up that copy: serfnode volume copy --force SERVICE',
+      'keep 100, all volumes are empty, so the last copy is kept; if the data is meant to be empty (gives up the last copy): serfnode volume copy --force SERVICE',
     ],
     ['is replaced by force if they have', { filled: ['standby'], isForced: true }, REPLACED],
     ['is replaced if only one volume has', { filled: ['logs.stage', 'standby'] }, REPLACED],

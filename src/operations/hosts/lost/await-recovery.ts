@@ -2,6 +2,7 @@
 
 import type { HostClient } from '../../../connect/api/host-client.ts'
 import { isInProject } from '../../../lib/replica-key.ts'
+import { type Advice, formatAdvice } from '../../../lib/steps.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { createProgress } from '../../../lib/terminal/progress.ts'
 import { listVolumes, nameOfHost } from '../../../views/diagnosis/custody-notes.ts'
@@ -13,7 +14,12 @@ import { serviceOf } from '../bound-to-host.ts'
 import type { RemovalPlan } from './check-removal.ts'
 
 /** `patienceMs`: for how long it is worth waiting while nothing else comes about. */
-export type PendingStep = { subject: string; reason: string; patienceMs: number }
+export type PendingStep = {
+  subject: string
+  reason: string
+  steps?: Advice['steps']
+  patienceMs: number
+}
 
 const WORK_MS = 600_000
 /** A service that has crashed for lack of its database is restarted within this time. */
@@ -43,7 +49,8 @@ export const awaitRecovery = async (
   }
 }
 
-export const describeMissing = ({ subject, reason }: PendingStep): string => `${subject}: ${reason}`
+export const describeMissing = ({ subject, reason, steps }: PendingStep, prefix: string): string =>
+  formatAdvice({ text: `${subject}: ${reason}`, steps }, prefix)
 
 /** A host that has just gone silent keeps its data for some seconds, and no copy may take over. */
 export const listUndecided = ({ hosts }: PlacementView, hostId: string): PendingStep[] =>
@@ -75,6 +82,7 @@ export const listUninstalled = (
     .map((handover) => ({
       subject: `${listVolumes(handover)} on ${nameOfHost(view, handover.to)}`,
       reason: handover.error ?? 'that host has not taken over',
+      steps: handover.steps,
       patienceMs: handover.error || isAway(view, handover.to) ? 0 : WORK_MS,
     }))
   return [...unheard, ...open]
@@ -90,14 +98,18 @@ const isAffected = (project: string, { effects, placement, lost }: RemovalPlan):
     (each) => each.project === project && (each.moving || (each.host ?? lost.id) === lost.id),
   )
 
-export const listUnready = (view: PlacementView, plan: RemovalPlan): PendingStep[] =>
+export const listUnready = (
+  view: PlacementView,
+  plan: RemovalPlan,
+  prefix?: string,
+): PendingStep[] =>
   view.replicas
     .filter(({ project }) => isAffected(project, plan))
     .filter(({ ready, run, only }) => !ready && !run && !isAway(view, only))
     .filter(({ status }) => status?.state !== 'stopped' && status?.state !== 'done')
     .map((replica) => ({
       subject: replicaName(replica),
-      reason: replicaReason(replica) || 'it is not ready',
+      reason: replicaReason(replica, prefix) || 'it is not ready',
       patienceMs: choosePatience(replica),
     }))
 
@@ -117,7 +129,7 @@ export const listUnprotected = (view: PlacementView, names: readonly string[]): 
     .filter((volume) => names.includes(volume.name) && serving.includes(serviceOf(volume)))
     .filter(({ name }) => custody?.protections?.some(({ volume }) => volume === name))
     .flatMap(({ name, host }) => {
-      const { copy, to, error } =
+      const { copy, to, error, steps } =
         custody?.standbys.findLast((each) => each.from === host && each.volumes.includes(name)) ??
         {}
       const hasTarget = hosts.some((each) => each.id === to && isHostReporting(each))
@@ -125,6 +137,7 @@ export const listUnprotected = (view: PlacementView, names: readonly string[]): 
       return {
         subject: `a new standby copy of ${name}`,
         reason: error ?? 'it is not complete yet',
+        steps,
         patienceMs: hasTarget && !error ? WORK_MS : RETRY_MS,
       }
     })

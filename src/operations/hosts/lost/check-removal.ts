@@ -38,7 +38,7 @@ export const checkRemoval = async (
       if (!(error instanceof CommandError)) throw error
       return endsWithRemoval(error, placement, lost)
         ? { ...effect, afterRemoval: true }
-        : { ...effect, type: 'refused', reason: error.message }
+        : { ...effect, type: 'refused', reason: error.message, steps: error.steps }
     }
   }
   const effects: RemovalEffect[] = []

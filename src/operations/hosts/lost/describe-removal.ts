@@ -1,4 +1,5 @@
 // The plan of `host rm`, for people and as JSON. Pure.
+import { formatAdvice } from '../../../lib/steps.ts'
 import { describeCopy, listComingFailovers } from '../../../views/diagnosis/copy-notes.ts'
 import { listVolumes, nameOfHost } from '../../../views/diagnosis/custody-notes.ts'
 import { describeCopyStart } from '../../volumes/choose-copy.ts'
@@ -47,7 +48,7 @@ export const describeEffect = (
     case 'promote':
       return `${describeCopyStart(effect.copy, placement, clock)}${effect.afterRemoval ? `; it needs a majority, so ${lost.name} is ${replacement ? 'replaced' : 'removed'} first` : ''}`
     case 'refused':
-      return `${services}: ${effect.reason}`
+      return formatAdvice({ text: `${services}: ${effect.reason}`, steps: effect.steps }, serfnode)
     case 'wait':
       return `${services} has a copy, and will wait${effect.copy.services.length > 0 ? '' : ' after its next up'} (${describeCopy(effect.copy, placement)}) until you run: ${promote}`
     case 'empty':

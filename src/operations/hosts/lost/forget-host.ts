@@ -7,7 +7,7 @@ import { CommandError } from '../../../lib/command-error.ts'
 import { SerfnodeError } from '../../../lib/errors.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
-import { describeHandover, listVolumes } from '../../../views/diagnosis/custody-notes.ts'
+import { formatHandover, listVolumes } from '../../../views/diagnosis/custody-notes.ts'
 import type { PlacementView } from '../../../views/placement-view.ts'
 import { refreshCluster } from '../../clusters/remember-cluster.ts'
 import type { StreamingContext } from '../../context.ts'
@@ -134,11 +134,17 @@ const promote = async (
   const { view, missing } = await awaitRecovery(local, list, context)
   for (const handover of view.custody?.handovers ?? [])
     if (ids.includes(handover.id) && handover.installed)
-      context.out.line(printable(`${listVolumes(handover)}: ${describeHandover(handover, view)}`))
+      context.out.line(
+        printable(`${listVolumes(handover)}: ${formatHandover(handover, view, wording.serfnode)}`),
+      )
   if (missing.length === 0) return
-  throw new CommandError('failed', missing.map(describeMissing).join('; '), {
-    hint: `the hosts keep trying; repeat this command when that is done, see: ${wording.serfnode} ps`,
-  })
+  throw new CommandError(
+    'failed',
+    missing.map((step) => describeMissing(step, wording.serfnode)).join('; '),
+    {
+      hint: `the hosts keep trying; repeat this command when that is done, see: ${wording.serfnode} ps`,
+    },
+  )
 }
 
 const reportRemoval = async (
@@ -162,20 +168,24 @@ const awaitServices = async (
   { local, plan, replacement, wording }: HostRemoval,
   context: StreamingContext,
 ): Promise<void> => {
-  const { view, missing } = await awaitRecovery(local, (each) => listUnready(each, plan), context)
+  const { view, missing } = await awaitRecovery(
+    local,
+    (each) => listUnready(each, plan, wording.serfnode),
+    context,
+  )
   printMoves(plan.placement, view, context)
   if (replacement) {
     const volumes = plan.effects.flatMap(({ data }) => data)
     const copies = await awaitRecovery(local, (each) => listUnprotected(each, volumes), context)
     for (const step of copies.missing)
-      warn(context.err, printable(`still missing: ${describeMissing(step)}`))
+      warn(context.err, printable(`still missing: ${describeMissing(step, wording.serfnode)}`))
     await reportRisks(local, context)
   }
   if (missing.length === 0) return
   const names = missing.map(({ subject }) => subject).join(', ')
   throw new CommandError('failed', `${plan.lost.name} is removed, but these do not run: ${names}`, {
     hint: [
-      ...missing.map(describeMissing),
+      ...missing.map((step) => describeMissing(step, wording.serfnode)),
       `the hosts keep trying; see: ${wording.serfnode} ps`,
     ].join('\n'),
   })

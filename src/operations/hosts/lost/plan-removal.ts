@@ -1,6 +1,7 @@
 // What the removal of a lost host means for all projects. Pure.
 
 import { pickUserLabels } from '../../../connect/clusters/cluster-labels.ts'
+import type { NextStep } from '../../../lib/steps.ts'
 import type { CopyView, HandoverView } from '../../../views/custody-view.ts'
 import { findNewestCopy, listCopies } from '../../../views/diagnosis/copy-notes.ts'
 import { isHostReporting } from '../../../views/diagnosis/replica-diagnosis.ts'
@@ -20,7 +21,7 @@ import {
 /** `data` has the names of volumes, or the path of a folder. */
 export type RemovalEffect = { services: readonly string[]; data: readonly string[] } & (
   | { type: 'promote'; copy: CopyView; afterRemoval?: boolean }
-  | { type: 'refused'; copy: CopyView; reason: string }
+  | { type: 'refused'; copy: CopyView; reason: string; steps: readonly NextStep[] }
   | { type: 'wait'; copy: CopyView }
   | { type: 'empty'; copy?: CopyView }
   | { type: 'return'; host: string }

@@ -46,7 +46,7 @@ const chooseArchive = async ({ name, on }: ExportRequest, context: OperationCont
     'not-found',
     `there is no volume ${name}, and no such project or service`,
     {
-      hint: 'to list them: serfnode volume ls',
+      hint: [{ text: 'to list them', command: 'serfnode volume ls' }],
     },
   )
 }

@@ -38,7 +38,7 @@ export async function* exportSets(
   warnOfOmissions(omitted, context)
   if (sets.length === 0)
     throw new CommandError('not-found', `there is no volume to export in ${services.join(', ')}`, {
-      hint: 'to list the volumes: serfnode volume ls',
+      hint: [{ text: 'to list the volumes', command: 'serfnode volume ls' }],
     })
   const [id, ended] = [newTransferId(), new AbortController()]
   const signal = AbortSignal.any([context.signal, ended.signal])
@@ -90,7 +90,9 @@ const assertNoneLost = ({ placement }: VolumeCluster, services: readonly string[
 }
 
 const goneError = (name: string, host: string): CommandError =>
-  new CommandError('not-found', `${name} is gone from ${host}`, { hint: 'see: serfnode ps' })
+  new CommandError('not-found', `${name} is gone from ${host}`, {
+    hint: [{ text: 'see', command: 'serfnode ps' }],
+  })
 
 /** Adds what only the engines know: the labels and the driver of each volume. */
 const inspectSets = async (cluster: VolumeCluster, services: readonly string[]) => {

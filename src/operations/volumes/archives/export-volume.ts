@@ -1,4 +1,5 @@
 // The archive of a single volume or copy: its files, without a manifest.
+import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { inspectVolumeIfExists } from '../../../drivers/docker/inspect.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { toServiceKey } from '../../../lib/replica-key.ts'
@@ -18,8 +19,9 @@ import { readArchive } from './volume-tar.ts'
 export async function* exportVolume(
   cluster: VolumeCluster,
   volume: ListedVolume,
-  { signal, err }: OperationContext,
+  context: OperationContext,
 ): AsyncGenerator<Buffer> {
+  const { signal, err } = context
   const { name, state, copy_of, service } = volume
   const access = await openHostAccess(cluster, volume.host_id)
   if (state === 'stage' || state === 'incoming' || state === 'export')
@@ -36,7 +38,7 @@ export async function* exportVolume(
   const others = await describeOtherVolumes(cluster, access, volume)
   if (others.length > 0) {
     const advice = service
-      ? `; for all volumes of its service: serfnode volume export ${service}`
+      ? `; for all volumes of its service: ${commandPrefix(context)} volume export ${service}`
       : ''
     warn(err, printable(`the archive lacks ${others.join(', ')}${advice}`))
   }

@@ -1,5 +1,6 @@
 // Unpacks an archive into incoming volumes. Only when all of it has arrived do the hosts take them over.
 
+import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { findHost } from '../../../connect/nodes/find-host.ts'
 import { inspectVolumeIfExists } from '../../../drivers/docker/inspect.ts'
 import { CommandError } from '../../../lib/command-error.ts'
@@ -40,8 +41,9 @@ export const importArchive = async (
   if (file === '-' && context.stdin.isTTY)
     throw new CommandError('usage', 'name a file, or pipe an archive into the command')
   if (options.as !== undefined) checkProjectName(options.as)
+  const prefix = commandPrefix(context)
   const fail = (error: unknown): never => {
-    throw new CommandError('failed', `import ${options.name}: ${describeError(error)}`, {
+    throw new CommandError('failed', `import ${options.name}: ${describeError(error, prefix)}`, {
       hint: 'nothing was changed',
     })
   }
@@ -68,8 +70,8 @@ export const importArchive = async (
       await Promise.all(targets.map((target) => discardCopies(target.access, listIncoming(target))))
       fail(error)
     })
-    for (const [target, { missing }] of await submitAll(targets)) {
-      if (missing.length > 0) warn(context.err, printable(describeWait(target, missing)))
+    for (const [target, { missing }] of await submitAll(targets, prefix)) {
+      if (missing.length > 0) warn(context.err, printable(describeWait(target, missing, prefix)))
       else await followTransfer(cluster.local, target.id, context)
     }
   } finally {
@@ -130,7 +132,7 @@ const fillIncoming = async (
   await Promise.all(targets.map(({ submit }) => submit({ dry_run: true })))
 }
 
-const submitAll = async (targets: readonly ImportTarget[]) => {
+const submitAll = async (targets: readonly ImportTarget[], prefix: string) => {
   const accepted: [ImportTarget, ImportOutcome][] = []
   const failures: string[] = []
   await Promise.all(
@@ -138,16 +140,16 @@ const submitAll = async (targets: readonly ImportTarget[]) => {
       target.submit().then(
         (outcome) => accepted.push([target, outcome]),
         (error: unknown) =>
-          failures.push(`import ${describeTarget(target)}: ${describeError(error)}`),
+          failures.push(`import ${describeTarget(target)}: ${describeError(error, prefix)}`),
       ),
     ),
   )
   if (failures.length === 0) return accepted
   const others = accepted.map(([target]) => `the import of ${describeTarget(target)} goes on`)
   throw new CommandError('failed', [...failures, ...others].join('\n'), {
-    hint: 'see what has been replaced with serfnode ps, and repeat the command',
+    hint: `see what has been replaced with ${prefix} ps, and repeat the command`,
   })
 }
 
-const describeWait = (target: ImportTarget, missing: readonly string[]): string =>
-  `${describeTarget(target)} is not in use yet: its services also need ${listVolumes({ volumes: missing })}, and start when they have all; next: serfnode volume import ${shortVolumeName(missing[0] ?? '')} FILE --on ${target.access.name}`
+const describeWait = (target: ImportTarget, missing: readonly string[], prefix: string): string =>
+  `${describeTarget(target)} is not in use yet: its services also need ${listVolumes({ volumes: missing })}, and start when they have all; next: ${prefix} volume import ${shortVolumeName(missing[0] ?? '')} FILE --on ${target.access.name}`

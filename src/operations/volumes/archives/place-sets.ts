@@ -1,4 +1,5 @@
 // Finds a host for each set of an archive.
+import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { isHostReachable } from '../../../connect/engine/host-engines.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { describeError } from '../../../lib/errors.ts'
@@ -32,7 +33,7 @@ export const placeSets = async (
   const targets: ImportTarget[] = []
   for (const set of sets) {
     const { archived, current } = set
-    const { host, target } = await chooseHost(cluster, set, options.on)
+    const { host, target } = await chooseHost(cluster, set, options.on, commandPrefix(context))
     const volumes = set.volumes.map(({ name }) => name)
     const kept = current?.volumes.map(({ name }) => name).filter((name) => !volumes.includes(name))
     if (kept?.length && current?.host === host)
@@ -64,7 +65,12 @@ export const listCandidates = (
   return [...new Set([...namesakes, { id: self }, ...reachable].map(({ id }) => id))]
 }
 
-const chooseHost = async (cluster: VolumeCluster, set: RestoredSet, on: string | undefined) => {
+const chooseHost = async (
+  cluster: VolumeCluster,
+  set: RestoredSet,
+  on: string | undefined,
+  prefix: string,
+) => {
   const candidates = listCandidates(cluster.placement, set, on)
   const refusals = new Set<string>()
   for (const host of candidates) {
@@ -73,7 +79,7 @@ const chooseHost = async (cluster: VolumeCluster, set: RestoredSet, on: string |
       return { host, target: await openImportTarget(cluster, host, set.volumes, set.constraints) }
     } catch (error) {
       if (candidates.length === 1 || cluster.local.signal.aborted) throw error
-      refusals.add(describeError(error))
+      refusals.add(describeError(error, prefix))
     }
   }
   throw new CommandError('conflict', [...refusals].join('\n'), {

@@ -22,13 +22,13 @@ type Refusal = readonly [fact: string, hint: string]
 const UNFIT_KINDS: Partial<Record<FolderKind, Refusal>> = {
   file: [
     'is a file, and a volume is a folder',
-    'if no service writes to it, mount it with :ro; otherwise put it into a folder, mount that, run serfnode up, and convert it',
+    'if no service writes to it, mount it with :ro; otherwise put it into a folder, mount that, run up, and convert it',
   ],
   special: ['is a socket, pipe or device, and holds no data', 'keep the mount'],
   missing: ['does not exist', 'restore it; if it never had data, replace the mount with a volume'],
   linked: [
     'has a part that is mounted by itself, and is missing or behind a symbolic link',
-    'create that part or mount its real path, and run serfnode up',
+    'create that part or mount its real path, and run up',
   ],
 }
 
@@ -42,6 +42,6 @@ const checkSubpaths = async (
   if (!problem) return undefined
   return [
     `has the part ${Subpath}, which is mounted by itself; ${problem}`,
-    'update Docker, or mount the whole folder there and run serfnode up',
+    'update Docker, or mount the whole folder there and run up',
   ]
 }

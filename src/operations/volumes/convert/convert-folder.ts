@@ -1,5 +1,6 @@
 // `serfnode volume convert`. docs/internals/custody.md has the steps.
 
+import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
@@ -42,17 +43,18 @@ export const convertFolder = async (
       : await copyToVolume(opened, name, consent, context)
   const { switched, volume } = conversion
   const mounts = conversion.mounts.filter(({ service }) => !switched.includes(service))
+  const prefix = commandPrefix(context)
   const changes = describeFileChanges(
     project,
     { ...conversion, mounts },
-    { folder, cwd: context.cwd, isEmpty },
+    { folder, cwd: context.cwd, isEmpty, prefix },
   )
   const lines = [
     `the data of ${folderName(conversion)} is in the volume ${volume}; the folder is left as it was`,
     ...changes,
     ...(mounts.length > 0
       ? [
-          `${listServices({ mounts })} will stay stopped until you ${changes.length > 0 ? 'change that and ' : ''}run: serfnode up`,
+          `${listServices({ mounts })} will stay stopped until you ${changes.length > 0 ? 'change that and ' : ''}run: ${prefix} up`,
         ]
       : []),
   ]
@@ -114,7 +116,7 @@ const copyToVolume = async (
   const { isEmpty } = await checkFolder(access, source, parts, context.signal)
   for (const warning of warnings) warn(context.err, printable(warning))
   await consent(
-    `${source} on ${access.name} will be copied to the volume ${volume}, and ${listServices(conversion)} stopped until you run serfnode up with that volume`,
+    `${source} on ${access.name} will be copied to the volume ${volume}, and ${listServices(conversion)} stopped until you run ${commandPrefix(context)} up with that volume`,
   )
   await runConversion(cluster.local, access, request, context)
   return { conversion, isEmpty }

@@ -2,6 +2,7 @@
 // Each new entry is one line that is valid in both block and flow style.
 
 import { relative } from 'node:path'
+import { formatStep } from '../../../lib/steps.ts'
 import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
 import type { SourceLocation } from '../../../spec/compose/load/source-node.ts'
 import { hasFolder } from '../../../spec/compose/placement.ts'
@@ -10,7 +11,7 @@ import {
   type Folder,
   type FolderConversion,
   findSubpath,
-  toConvertCommand,
+  toConvertStep,
 } from '../../../spec/service/folder-conversion.ts'
 import { listFileBinds, listFileMounts, resolveFolder } from './project-folder.ts'
 
@@ -19,13 +20,13 @@ type Converted = Pick<FolderConversion, 'key' | 'mounts'>
 type ChangedMount = ReturnType<typeof listChangedMounts>[number]
 
 /** `isEmpty`: Docker would fill such a volume from the image, which it does not do with a folder. */
-type ChangeOptions = { folder: Folder; cwd: string; isEmpty: boolean }
+type ChangeOptions = { folder: Folder; cwd: string; isEmpty: boolean; prefix?: string }
 
 /** No lines if the files have the change already. */
 export const describeFileChanges = (
   project: LoadedProject,
   conversion: Converted,
-  { folder, cwd, isEmpty }: ChangeOptions,
+  { folder, cwd, isEmpty, prefix }: ChangeOptions,
 ): string[] => {
   const { key } = conversion
   const changed = listChangedMounts(project, conversion, folder)
@@ -52,7 +53,7 @@ export const describeFileChanges = (
   return [
     ...[...edits].flatMap((edit) => edit.split('\n')),
     ...(nodeAt(['volumes', key]) ? [] : declaration),
-    ...adviseStandby(project, changed, key),
+    ...adviseStandby(project, changed, key, prefix),
   ]
 }
 
@@ -96,6 +97,7 @@ const adviseStandby = (
   project: LoadedProject,
   changed: readonly ChangedMount[],
   key: string,
+  prefix: string | undefined,
 ): string[] => {
   const other = listFileBinds(project).find((bind) => {
     const own = changed.filter(({ service }) => service === bind.service)
@@ -107,7 +109,13 @@ const adviseStandby = (
   })
   return other
     ? [
-        `before a move or a standby copy, ${other.service} also needs :ro on its mount at ${other.target}, or if that is a folder that it writes to: ${toConvertCommand(resolveFolder(project, other.source))}`,
+        formatStep(
+          toConvertStep(
+            `before a move or a standby copy, ${other.service} also needs :ro on its mount at ${other.target}, or if that is a folder that it writes to`,
+            resolveFolder(project, other.source),
+          ),
+          prefix,
+        ),
       ]
     : [
         'for a standby copy on another host, declare the volume as',

@@ -9,7 +9,7 @@ import {
   type Folder,
   findSubpath,
   folderName,
-  toConvertCommand,
+  toConvertStep,
 } from '../../../spec/service/folder-conversion.ts'
 import { parseCopyName, VOLUME_NAME_PATTERN } from '../../../spec/service/volume-copies.ts'
 
@@ -55,7 +55,7 @@ export const nameVolume = (project: LoadedProject, folder: Folder, given: string
   const isExternal = declared('external') && textOf(declared('external')) !== 'false'
   const refuse = (reason: string): never => {
     throw new CommandError('usage', reason, {
-      hint: `choose another name: ${toConvertCommand(folder, 'NAME')}`,
+      hint: [toConvertStep('choose another name', folder, 'NAME')],
     })
   }
   if (!VOLUME_NAME_PATTERN.test(key) || parseCopyName(volume) || volume.length > MAX_NAME_LENGTH)
@@ -85,6 +85,6 @@ export const checkOuterMounts = (project: LoadedProject, folder: Folder): string
       if (read_only || findSubpath(source, project.source.directory) !== undefined)
         return `${fact}; there it will still see the folder, and not the volume`
       throw new CommandError('conflict', `${fact}, and may write to it`, {
-        hint: `convert all of it: ${toConvertCommand(outer)}`,
+        hint: [toConvertStep('convert all of it', outer)],
       })
     })

@@ -1,5 +1,7 @@
 // Has the folder's host make the copy, and shows how far it is.
+
 import { createHostClient, type HostClient } from '../../../connect/api/host-client.ts'
+import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { describeError } from '../../../lib/errors.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
@@ -36,9 +38,14 @@ export const runConversion = async (
     await follow(deadlineSignal(INSTALL_TIMEOUT_MS, context.signal))
   } catch (error) {
     context.signal.throwIfAborted()
-    throw new CommandError('failed', `convert ${folderName(request)}: ${describeError(error)}`, {
-      hint: 'the folder is unchanged; see its services with serfnode ps, and repeat the command',
-    })
+    const prefix = commandPrefix(context)
+    throw new CommandError(
+      'failed',
+      `convert ${folderName(request)}: ${describeError(error, prefix)}`,
+      {
+        hint: `the folder is unchanged; see its services with ${prefix} ps, and repeat the command`,
+      },
+    )
   } finally {
     ended.abort()
     progress.done()
@@ -51,7 +58,7 @@ const untilInstalled = async (node: HostClient, id: string, progress: Progress):
     const handover = custody?.handovers.find((each) => each.id === id)
     if (handover?.installed) return
     const error = conversion?.error ?? handover?.error
-    if (error) throw new CommandError('failed', error)
+    if (error) throw new CommandError('failed', error, { steps: handover?.steps })
     if (conversion)
       progress.update(printable(`${folderName(conversion)}: ${describePhase(conversion)}`))
   }

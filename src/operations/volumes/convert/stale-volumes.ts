@@ -1,15 +1,12 @@
 // Until the first `up` with its volume, only Serfnode's own containers are kept from a converted folder.
 import { inspectVolumeIfExists } from '../../../drivers/docker/inspect.ts'
-import { CommandError } from '../../../lib/command-error.ts'
 import { LABEL } from '../../../runtime/labels.ts'
 import { readFingerprint } from '../../../runtime/volumes/copies/read-folder.ts'
 import {
   awaitsUp,
   type FolderConversion,
   folderName,
-  toConvertCommand,
 } from '../../../spec/service/folder-conversion.ts'
-import type { ServiceSpec } from '../../../spec/service/service-spec.ts'
 import { openHostAccess, type VolumeCluster } from '../host-access.ts'
 
 /** Why the folder has to be copied again. */
@@ -28,18 +25,4 @@ export const explainStaleness = async (
   return current === fingerprint
     ? undefined
     : `${folderName(conversion)} on ${access.name} has changed since it was copied to the volume ${volume}`
-}
-
-export const assertNoStaleVolumes = async (
-  cluster: VolumeCluster,
-  specs: readonly ServiceSpec[],
-): Promise<void> => {
-  for (const conversion of cluster.placement.custody?.conversions ?? []) {
-    const isMounted = specs.some(({ placement }) => placement.volumes.includes(conversion.volume))
-    const reason = isMounted && (await explainStaleness(cluster, conversion))
-    if (reason)
-      throw new CommandError('conflict', reason, {
-        hint: `copy the folder again: ${toConvertCommand(conversion)}`,
-      })
-  }
 }

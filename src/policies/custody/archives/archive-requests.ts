@@ -11,7 +11,7 @@ import { copyName, parseCopyName } from '../../../spec/service/volume-copies.ts'
 import { listVolumes } from '../../../views/diagnosis/custody-notes.ts'
 import type { CustodyContext } from '../custody-context.ts'
 import { commitPromotion } from '../promotion.ts'
-import { recordRefusal, withRefusal } from '../refusals.ts'
+import { type Obstacle, recordRefusal, toConflict, withRefusal } from '../refusals.ts'
 import type { createVolumeTasks } from '../volume-tasks.ts'
 import { type ImportPlan, listWaitingImports, planImport, type SetImport } from './plan-import.ts'
 import { findSnapshotObstacle, type SetSnapshot, snapshotSet } from './snapshot-set.ts'
@@ -43,7 +43,7 @@ export const createArchiveRequests = (
     view: ClusterView,
     request: SetSnapshot,
     closed: AbortSignal,
-    findObstacle: (view: ClusterView) => string | undefined = () => undefined,
+    findObstacle: (view: ClusterView) => Obstacle | undefined = () => undefined,
   ): Promise<string> => {
     const { id, volumes } = request
     const run = (stop: AbortSignal) =>
@@ -101,7 +101,7 @@ export const createArchiveRequests = (
       const obstacle = rival
         ? `another export is copying ${rival}; try again later`
         : findSnapshotObstacle(view, request)
-      if (obstacle) throw new SchedulerError('conflict', obstacle)
+      if (obstacle) throw toConflict(obstacle)
       setSnapshots.add(request)
       return snapshot(view, request, closed, (next) => findSnapshotObstacle(next, request)).finally(
         () => setSnapshots.delete(request),

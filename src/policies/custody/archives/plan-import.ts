@@ -1,5 +1,6 @@
 // Whether the data of an archive may take the names of volumes on this host, and by which handover. Pure.
 
+import { shellQuote } from '../../../lib/strings.ts'
 import { listSpecs, listUsers, listVolumesOn } from '../../../scheduler/custody/data-unit.ts'
 import { currentGeneration } from '../../../scheduler/custody/handovers.ts'
 import {
@@ -8,6 +9,7 @@ import {
   volumeNames,
   type WaitingImport,
 } from '../../../scheduler/custody/records.ts'
+import { SEE_PS } from '../../../scheduler/custody/volume-steps.ts'
 import { checkPlacementConstraints, isDrained } from '../../../scheduler/filters.ts'
 import { isRemovedHost, REMOVED_HOST_MESSAGE } from '../../../scheduler/host-removal.ts'
 import { isDown } from '../../../scheduler/liveness.ts'
@@ -20,7 +22,7 @@ import { listVolumes } from '../../../views/diagnosis/custody-notes.ts'
 import { checkMovable, checkTarget } from '../check-target.ts'
 import { overlap } from '../plan-standby.ts'
 import { chooseGeneration, findMove } from '../promotion.ts'
-import { refusal } from '../refusals.ts'
+import { type Obstacle, refusal } from '../refusals.ts'
 import { findCurrentHost } from './volume-sets.ts'
 
 export type SetImport = {
@@ -102,11 +104,11 @@ const checkRivals = (
   { self, state }: ClusterView,
   volumes: readonly DataVolume[],
   { id }: SetImport,
-): string | undefined =>
+): Obstacle | undefined =>
   state.custody.hosts
     .get(self)
     ?.promotions?.some((each) => each.id !== id && overlap(each.volumes, volumes))
-    ? 'it is already being replaced; see: serfnode ps'
+    ? { text: 'it is already being replaced', steps: [SEE_PS] }
     : undefined
 
 /** The move would end in the same generation, and win. */
@@ -114,9 +116,17 @@ const checkMove = (
   { state, liveness }: ClusterView,
   from: string,
   volumes: readonly DataVolume[],
-): string | undefined =>
+): Obstacle | undefined =>
   !isDown(liveness.get(from)) && findMove(state, { from, volumes })
-    ? 'it is being moved; repeat this afterwards, or first give that up with serfnode move --cancel'
+    ? {
+        text: 'it is being moved',
+        steps: [
+          {
+            text: 'repeat this afterwards, or first give that up with',
+            command: `serfnode move --cancel ${shellQuote(listUsers(state, volumes)[0] ?? 'SERVICE')}`,
+          },
+        ],
+      }
     : undefined
 
 const checkHost = (
@@ -124,7 +134,7 @@ const checkHost = (
   services: readonly string[],
   holder: string | undefined,
   { constraints = [] }: SetImport,
-): string | undefined => {
+): Obstacle | undefined => {
   const { self, state } = view
   if (isRemovedHost(state, self)) return REMOVED_HOST_MESSAGE
   const isGlobal = listSpecs(state, services).some(({ placement }) => placement.is_global)

@@ -9,6 +9,7 @@ import { type ClusterView, isWorking } from '../../../scheduler/view.ts'
 import { describeLoss, isLost } from '../../../scheduler/volumes/lost-volumes.ts'
 import { type Consistency, DEFAULT_CONSISTENCY } from '../../../spec/service/standby.ts'
 import type { CustodyContext } from '../custody-context.ts'
+import type { Obstacle } from '../refusals.ts'
 import { toSnapshotRequest } from '../standby.ts'
 import type { SnapshotRequest } from '../volume-driver.ts'
 import { findCurrentHost } from './volume-sets.ts'
@@ -32,7 +33,7 @@ const MAX_RECORDED_EXPORTS = 20
 export const findSnapshotObstacle = (
   view: ClusterView,
   { volumes, peers }: SetSnapshot,
-): string | undefined => {
+): Obstacle | undefined => {
   const { self, state } = view
   const lost = volumes
     .flatMap((name) => state.volumes.get(volumeKey(self, name)) ?? [])

@@ -63,7 +63,15 @@ export const createConversionRequests = (
         if (users.length > 0)
           throw new SchedulerError(
             'conflict',
-            `${volume} is in use, and the folder lacks what was written since; to cancel all the same, first take its users offline: serfnode down ${users.join(' ')} -p ${projectOfKey(keys[0] ?? '')}`,
+            `${volume} is in use, and the folder lacks what was written since`,
+            {
+              steps: [
+                {
+                  text: 'to cancel all the same, first take its users offline',
+                  command: `serfnode down ${users.join(' ')} -p ${projectOfKey(keys[0] ?? '')}`,
+                },
+              ],
+            },
           )
         const cancelled = {
           ...conversion,
@@ -85,7 +93,7 @@ export const createConversionRequests = (
         if (phase === 'committing')
           return tasks.offer(
             { key: id, volumes: [volume], run: () => commit(context, view, conversion) },
-            (error) => update(context, conversion, { error }),
+            ({ text }) => update(context, conversion, { error: text }),
           )
         const error = `${hostName(view.state, self)} or its node has restarted`
         update(context, conversion, { phase: 'failed', error })

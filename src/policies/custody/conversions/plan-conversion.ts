@@ -2,6 +2,7 @@
 
 import { projectOfKey, splitServiceKey, toReplicaKey } from '../../../lib/replica-key.ts'
 import { listUsers } from '../../../scheduler/custody/data-unit.ts'
+import { toUpStep } from '../../../scheduler/custody/volume-steps.ts'
 import { locateData } from '../../../scheduler/data-locality.ts'
 import { checkConstraints } from '../../../scheduler/filters.ts'
 import { type ClusterState, hostName, volumeKey } from '../../../scheduler/state.ts'
@@ -18,11 +19,11 @@ import {
   isSameFolder,
   listBinds,
   listFolderMounts,
-  toConvertCommand,
+  toConvertStep,
 } from '../../../spec/service/folder-conversion.ts'
 import { isOneOffSpec } from '../../../spec/service/service-spec.ts'
 import { checkConversionSupport } from '../../legacy/custody/refuse-old-hosts.ts'
-import { refusal } from '../refusals.ts'
+import { type Obstacle, refusal } from '../refusals.ts'
 
 /** Throws SchedulerError. */
 export const planConversion = (
@@ -49,7 +50,8 @@ export const planConversion = (
   return plan
 }
 
-const refuse = (folder: Folder, reason: string) => refusal(`convert ${folderName(folder)}`, reason)
+const refuse = (folder: Folder, reason: Obstacle) =>
+  refusal(`convert ${folderName(folder)}`, reason)
 
 const locateFolder = (view: ClusterView, request: ConversionRequest) => {
   const services = [...view.state.services].filter(
@@ -60,8 +62,9 @@ const locateFolder = (view: ClusterView, request: ConversionRequest) => {
   const folder = binds.find((bind) => isSameFolder(bind, request))
   if (!folder) {
     const names = [...new Set(binds.map(folderName))].join(', ')
-    const next = names ? `they mount ${names}` : 'first run serfnode up with the folder'
-    throw refuse(request, `no deployed service of ${request.project} mounts it; ${next}`)
+    const text = `no deployed service of ${request.project} mounts it`
+    const steps = [toUpStep('first deploy it with the folder')]
+    throw refuse(request, names ? `${text}; they mount ${names}` : { text, steps })
   }
   if (isSystemPath(folder.source))
     throw refuse(request, 'it belongs to the running system, and holds no data; keep the mount')
@@ -75,10 +78,10 @@ const locateFolder = (view: ClusterView, request: ConversionRequest) => {
     throw refuse(request, `${global.key} has mode: global, and so its own data on each host`)
   const stray = uses.find(({ source }) => findSubpath(folder.source, source) === undefined)
   if (stray)
-    throw refuse(
-      request,
-      `it is deployed both as ${folder.source} and as ${stray.source}; run serfnode up for the whole project first`,
-    )
+    throw refuse(request, {
+      text: `it is deployed both as ${folder.source} and as ${stray.source}`,
+      steps: [toUpStep('first deploy the whole project')],
+    })
   const [host = '', ...others] = new Set(uses.flatMap(({ key }) => listHosts(view, key)))
   if (others.length > 0) {
     const names = [host, ...others].map((id) => hostName(view.state, id)).join(' and ')
@@ -125,14 +128,17 @@ const checkOtherProjects = (view: ClusterView, { project, source, host }: Folder
 }
 
 /** Only an earlier copy of the same folder may be replaced, and even that is kept as superseded. */
-const checkName = (state: ClusterState, plan: FolderConversion): string | undefined => {
+const checkName = (state: ClusterState, plan: FolderConversion): Obstacle | undefined => {
   const { volume, project } = plan
   const earlier = state.custody.conversions.get(volume)
   const isTaken = earlier
     ? earlier.project !== project || !isSameFolder(earlier, plan)
     : isVolumeKnown(state, volume)
   return isTaken || listUsers(state, [{ name: volume }]).length > 0
-    ? `the volume ${volume} exists already; choose another name: ${toConvertCommand(plan, 'NAME')}`
+    ? {
+        text: `the volume ${volume} exists already`,
+        steps: [toConvertStep('choose another name', plan, 'NAME')],
+      }
     : undefined
 }
 

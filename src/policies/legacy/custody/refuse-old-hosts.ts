@@ -1,13 +1,14 @@
 // Up to 1.1.0, for running hosts. Why volumes cannot go to such a host, or change beside it.
+import type { Advice } from '../../../lib/steps.ts'
 import { findOutdatedHost } from '../../../scheduler/legacy/custody/outdated-host.ts'
 import type { ClusterState } from '../../../scheduler/state.ts'
 import { isOlderThan } from '../../../spec/versions/is-older-than.ts'
 
-export const checkHandoverSupport = (state: ClusterState): string | undefined => {
+const steps = [{ text: 'update it with', command: 'serfnode upgrade' }]
+
+export const checkHandoverSupport = (state: ClusterState): Advice | undefined => {
   const name = findOutdatedHost(state)
-  return (
-    name && `the Serfnode on ${name} is too old to move volumes; update it with serfnode upgrade`
-  )
+  return name ? { text: `the Serfnode on ${name} is too old to move volumes`, steps } : undefined
 }
 
 /** Follows the name of `to`, which would not mount an anonymous volume that came without its service. */
@@ -17,7 +18,7 @@ export const checkUnusedMoveSupport = ({ hosts }: ClusterState, to: string): str
     : undefined
 
 /** Such a host would accept an `up` with the folder. */
-export const checkConversionSupport = ({ hosts }: ClusterState): string | undefined => {
+export const checkConversionSupport = ({ hosts }: ClusterState): Advice | undefined => {
   const old = [...hosts.values()].find((host) => isOlderThan(host, '1.9.4'))
-  return old && `the Serfnode on ${old.name} is too old; update it with serfnode upgrade`
+  return old && { text: `the Serfnode on ${old.name} is too old`, steps }
 }

@@ -10,6 +10,7 @@ import { isDockerError } from '../../../drivers/docker/errors.ts'
 import { inspectVolumeIfExists } from '../../../drivers/docker/inspect.ts'
 import { embedScript } from '../../../lib/embed-script.ts'
 import { SerfnodeError } from '../../../lib/errors.ts'
+import type { NextStep } from '../../../lib/steps.ts'
 import { deadlineSignal, pause } from '../../../lib/time.ts'
 import { copyName } from '../../../spec/service/volume-copies.ts'
 import { runAttachedHelper } from '../../attached-helper.ts'
@@ -19,7 +20,7 @@ import { anchorVolume, removeAnchors } from '../anchors/anchor-container.ts'
 
 /** The code is that of the HTTP API. It is `retryable` if only a connection has broken. */
 export class VolumeCopyError extends SerfnodeError<'conflict'> {
-  constructor(message: string, options?: { retryable: boolean }) {
+  constructor(message: string, options?: { retryable?: boolean; steps?: NextStep[] }) {
     super('conflict', message, options)
   }
 }

@@ -154,9 +154,15 @@ const hasFiles = async (workspace: Workspace, folders: readonly string[]): Promi
 
 const emptiedError = (volumes: readonly string[], service = 'SERVICE'): VolumeCopyError => {
   const subject = volumes.length > 1 ? 'all volumes are' : `volume ${volumes[0]} is`
-  return new VolumeCopyError(
-    `${subject} empty, so the last copy is kept; if that is intended, give up that copy: serfnode volume copy --force ${service}`,
-  )
+  return new VolumeCopyError(`${subject} empty, so the last copy is kept`, {
+    steps: [
+      {
+        text: 'if the data is meant to be empty',
+        command: `serfnode volume copy --force ${service}`,
+        warning: 'gives up the last copy',
+      },
+    ],
+  })
 }
 
 /** The times of the complete copies in each volume. */
