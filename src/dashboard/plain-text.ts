@@ -24,7 +24,8 @@ export const shortenIds = (text: string): string =>
 export const toPlainText = (text: string): string =>
   shortenIds(text).replace(/^[^“]+/, (own) => own.split('; ').map(shortenChain).join('; '))
 
-export const explainError = (error: unknown): string => toPlainText(describeError(error))
+export const explainError = (error: unknown, prefix?: string): string =>
+  toPlainText(describeError(error, prefix))
 
 /** For a request of the dashboard itself, where it does not matter which one has failed. */
 export const toRootCause = (text: string): string =>

@@ -39,6 +39,7 @@ export type DashboardAutoscaler = Record<'min' | 'max' | 'target' | 'replicas', 
 }
 
 export type DashboardRelease = {
+  steps?: readonly NextStep[] | undefined
   project: string
   service: string
   id: string
@@ -64,7 +65,12 @@ export type DashboardAlerts = {
 /** What one host's death would stop. */
 export type DashboardRisks = {
   headline: string
-  causes: readonly { title: string; reason: string; advice: string }[]
+  causes: readonly {
+    title: string
+    reason: string
+    steps: readonly NextStep[]
+    isAfterLoss: boolean
+  }[]
 }
 
 /** `fraction` is the share that is in use, from 0 to 1. */
@@ -116,6 +122,8 @@ export type DashboardItem = {
   standby?: { host: string; taken: string } | undefined
   autoscaler?: DashboardAutoscaler | undefined
   /** The newest comes first. */
+  /** What to do about `facts`. */
+  factSteps?: readonly NextStep[] | undefined
   releases?: readonly DashboardRelease[] | undefined
   /** The name of its host. */
   where?: string | undefined
@@ -157,6 +165,8 @@ export type DashboardUpdate = {
   counts?: readonly string[]
   /** How a command begins that is to act on this cluster: `serfnode -c shop`. */
   commandPrefix?: string | undefined
+  /** The same for a command after the loss of a host. Absent if that may be the one that it names. */
+  prefixAfterLoss?: string | undefined
   alerts?: DashboardAlerts | undefined
   risks?: DashboardRisks | undefined
 }
@@ -197,7 +207,11 @@ export type DashboardAction = {
 }
 
 /** `refusal` says why the action cannot be run from here. */
-export type ActionPreview = { steps: readonly string[]; refusal?: string | undefined }
+export type ActionPreview = {
+  steps: readonly string[]
+  advice?: readonly NextStep[]
+  refusal?: string | undefined
+}
 
 /** The update stream sends a line at least this often. */
 export const HEARTBEAT_MS = 2_000

@@ -38,6 +38,8 @@ export const controlChild = async (
   }
   const verdict = await pollUntil(judge, { ...START_WAIT, signal, now })
   if (verdict === true) return true
-  const reason = verdict ?? 'has not started yet; see what it waits for with: serfnode ps'
-  throw new ChildControlError('conflict', `${child} ${reason}`)
+  if (verdict) throw new ChildControlError('conflict', `${child} ${verdict}`)
+  throw new ChildControlError('conflict', `${child} has not started yet`, {
+    steps: [{ text: 'see what it waits for with', command: 'serfnode ps' }],
+  })
 }

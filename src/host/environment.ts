@@ -1,5 +1,6 @@
 // What a host is given in place of a socket and a clock.
 
+import type { Advice } from '../lib/steps.ts'
 import type { Advertisement } from '../network/advertise/advertisement.ts'
 
 export type HostClock = {
@@ -19,4 +20,4 @@ export type HostMember = Pick<Advertisement, 'serf_ip' | 'reach'> & {
 }
 
 /** Adds a problem to the node's status, or with undefined takes it out. */
-export type ProblemReporter = (topic: string, problem: string | undefined) => void
+export type ProblemReporter = (topic: string, problem: string | Advice | undefined) => void

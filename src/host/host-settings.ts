@@ -1,9 +1,11 @@
 // Applies what `serfnode host set` has stored: restarts the agent when that changes, which leaves Serf
 // and all containers running, and publishes the ports of the node's APIs on the host.
+
 import { isDeepStrictEqual } from 'node:util'
 import type { PersistedTable } from '../cluster/store/table-file.ts'
 import { runOnEachChange, runTogether } from '../lib/async.ts'
 import type { Logger } from '../lib/log.ts'
+import { toWarnings } from '../lib/steps.ts'
 import { pause, untilAborted } from '../lib/time.ts'
 import { readHostSettings, settingsHash } from '../scheduler/host-settings.ts'
 import type { HostFacts } from '../scheduler/state.ts'
@@ -15,6 +17,8 @@ import {
 } from '../spec/settings/host-settings.ts'
 import type { ProblemReporter } from './environment.ts'
 
+type Problem = Parameters<ProblemReporter>[1]
+
 type HostSettingsOptions = {
   shared: SharedSettings
   table: PersistedTable
@@ -23,11 +27,11 @@ type HostSettingsOptions = {
   /** Runs a relay for each port until the signal aborts, and reports whether it works. */
   publishPorts(
     ports: readonly HostPort[],
-    onRelay: (api: string, problem: string | undefined) => void,
+    onRelay: (api: string, problem: Problem) => void,
     signal: AbortSignal,
   ): Promise<void>
   /** Reports whether the cluster's ports listen where `cluster_bind` says. */
-  confirmBinding(report: (problem: string | undefined) => void, signal: AbortSignal): Promise<void>
+  confirmBinding(report: (problem: Problem) => void, signal: AbortSignal): Promise<void>
   onChange(): void
   onProblem: ProblemReporter
   /** Exits the agent, so that its supervisor restarts it. */
@@ -45,10 +49,10 @@ export const createHostSettings = (options: HostSettingsOptions) => {
   const hash = settingsHash(shared.stored)
   const hasBinding = shared.effective.cluster_bind !== undefined
   /** By setting: why it has no effect. Without an entry, its relay is still starting. */
-  const relays = new Map<string, string | undefined>()
+  const relays = new Map<string, Problem>()
 
-  const setRelay = (setting: string, problem: string | undefined): void => {
-    if (relays.has(setting) && relays.get(setting) === problem) return
+  const setRelay = (setting: string, problem: Problem): void => {
+    if (relays.has(setting) && isDeepStrictEqual(relays.get(setting), problem)) return
     relays.set(setting, problem)
     onProblem(setting, problem)
     options.onChange()
@@ -73,8 +77,9 @@ export const createHostSettings = (options: HostSettingsOptions) => {
   return {
     facts: (): Pick<HostFacts, 'appliedSettings'> => {
       if (hash === undefined || relays.size < ports.length + Number(hasBinding)) return {}
-      const problems = [...shared.problems, ...relays.values()].filter((text) => text !== undefined)
-      return { appliedSettings: { hash, problems } }
+      const problems = [...shared.problems, ...relays.values()].filter((each) => each !== undefined)
+      const { warnings, ...steps } = toWarnings(problems)
+      return { appliedSettings: { hash, problems: warnings, ...steps } }
     },
     run: async (): Promise<void> => {
       onProblem('host settings', shared.problems.join('; ') || undefined)

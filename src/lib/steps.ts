@@ -36,6 +36,12 @@ export const formatSteps = (steps: readonly NextStep[], prefix?: string): string
 export const formatAdvice = ({ text, steps = [] }: Advice, prefix?: string): string =>
   steps.length > 0 ? `${text}${text.endsWith('\n') ? '' : '; '}${formatSteps(steps, prefix)}` : text
 
+/** The same for an object of the API that has a `reason`, such as a service's `trouble`. */
+export const formatReason = (
+  { reason, steps }: { reason: string; steps?: Advice['steps'] },
+  prefix?: string,
+): string => formatAdvice({ text: reason, steps }, prefix)
+
 type Advised = { steps?: readonly NextStep[] | undefined; advice?: string | undefined }
 
 /** One line for each step. An older node sends only `advice`. */
@@ -45,3 +51,23 @@ export const listStepLines = ({ steps, advice }: Advised, prefix?: string): stri
 /** Adds `advice`, which older commands and users' webhooks read. */
 export const withAdvice = <Subject extends Advised>(subject: Subject): Subject =>
   subject.steps?.length ? { ...subject, advice: listStepLines(subject).join('; ') } : subject
+
+/** Sentences that share one list of steps. Those that the steps are for come last. */
+export type Warnings = { warnings: readonly string[]; steps?: Advice['steps'] }
+
+export const toWarnings = (
+  all: readonly (string | Advice)[],
+): Warnings & { warnings: string[] } => {
+  const sorted = all
+    .map((each): Advice => (typeof each === 'string' ? { text: each } : each))
+    .sort((a, b) => Number(Boolean(a.steps)) - Number(Boolean(b.steps)))
+  const texts = sorted.map(({ text }) => text)
+  const steps = sorted.flatMap((each) => each.steps ?? [])
+  return { warnings: [...new Set(texts)], ...(steps.length > 0 && { steps }) }
+}
+
+/** One text for each warning. The steps follow the last. */
+export const listWarnings = ({ warnings, steps }: Warnings, prefix?: string): string[] =>
+  warnings.map((text, index) =>
+    index === warnings.length - 1 ? formatAdvice({ text, steps }, prefix) : text,
+  )

@@ -3,6 +3,7 @@
 // through `chooseHost`: quorum, data locality, filters (`filters.ts`), then scoring (`scoring.ts`).
 // Replicas that share namespaces go through it as one unit (`groups/`).
 
+import type { Advice } from '../lib/steps.ts'
 import { hostBoundResources } from '../spec/service/service-spec.ts'
 import { explainDataHold } from './custody/holds.ts'
 import { locateData } from './data-locality.ts'
@@ -33,7 +34,7 @@ import {
   type HostScore,
   rankHostsForSlot,
 } from './scoring.ts'
-import { buildSlots, type Slot, toBlocked } from './slots.ts'
+import { buildSlots, type Slot } from './slots.ts'
 import { type ClusterState, hostName } from './state.ts'
 import { explainLostVolumes, explainOrphans } from './volumes/lost-volumes.ts'
 
@@ -75,6 +76,8 @@ export const placeReplicas = (state: ClusterState, liveness: LivenessMap): Slot[
   }
   return slots
 }
+
+const toBlocked = ({ text, steps }: Advice): HostChoice => ({ blocked: text, steps })
 
 /** The last host that could try keeps the replica, and its failure is then the service's. */
 const keepIfRejectedEverywhere = (slot: Slot): void => {

@@ -210,10 +210,7 @@ const chooseHome = (
   if (!current.spec.placement.has_data) return origin
   const home = hostName(state, current.home)
   const reason = `${serviceKey} has data and was started on ${home}, but the ${added} is on this host`
-  throw new SchedulerError(
-    'conflict',
-    `${reason}; run serfnode up on ${home}, or choose that host with -H`,
-  )
+  throw new SchedulerError('conflict', `${reason}; run up on ${home}, or choose that host with -H`)
 }
 
 export const assertNoPortConflict = (...args: Parameters<typeof findPortConflict>): void => {

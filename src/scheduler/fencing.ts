@@ -1,6 +1,7 @@
 // Decides when a host that is down may be assumed to have stopped the replicas that need a quorum.
 // Its node does that when it finds itself in a minority, so the assumption is wrong while the host
 // runs without a node, and before this host has been in a majority without it for long enough.
+import { formatStep } from '../lib/steps.ts'
 import type { AbsentPeer } from '../network/tunnel/absent-peers.ts'
 import type { Claimant } from './claim-precedence.ts'
 import { type HostLiveness, isDown, isFenced, type LivenessMap, quorumMargin } from './liveness.ts'
@@ -87,10 +88,13 @@ export const toUnsupervised = (
   return { owner, blocked: `goes on unsupervised on ${name}, whose node is stopped` }
 }
 
-/** For the host `name`, if it is `unattended`. */
-export const describeUnattendedHost = (name: string): string =>
-  `its node is stopped, and its replicas go on unsupervised; run on ${name}: ${START_NODE_ADVICE}`
-
 /** Other hosts cannot tell a node that was stopped from one whose container was removed. */
-const START_NODE_ADVICE =
-  'docker start serfnode-host; if that container is gone, run on another host: serfnode host add ADDRESS'
+export const ADD_HOST_AGAIN = {
+  text: 'if that container is gone, run on another host',
+  command: 'serfnode host add ADDRESS',
+  is_local: true,
+}
+
+/** For the host `name`, if it is `unattended`. Each command is for the machine that it names. */
+export const describeUnattendedHost = (name: string): string =>
+  `its node is stopped, and its replicas go on unsupervised; run on ${name}: docker start serfnode-host; ${formatStep(ADD_HOST_AGAIN)}`

@@ -1,13 +1,28 @@
 // A host that `serfnode host rm` has removed stays out. Its id never returns: a machine that is added
 // again gets a new one.
+
 import { stableHash } from '../lib/hash.ts'
+import { formatAdvice } from '../lib/steps.ts'
 import type { ObservedMember } from './liveness.ts'
 import type { ClusterState } from './state.ts'
 
 type HostSpecs = Pick<ClusterState, 'hostSpecs'>
 
-export const REMOVED_HOST_MESSAGE =
-  'this host was removed from its cluster and runs no services; to add it again, run on a host of the cluster: serfnode host add ADDRESS, or here: serfnode leave, and start a node with the token'
+export const REMOVED_HOST_MESSAGE = formatAdvice({
+  text: 'this host was removed from its cluster and runs no services',
+  steps: [
+    {
+      text: 'to add it again, run on a host of the cluster',
+      command: 'serfnode host add ADDRESS',
+      is_local: true,
+    },
+    {
+      text: 'or start a node with the token, after running here',
+      command: 'serfnode leave',
+      is_local: true,
+    },
+  ],
+})
 
 export const isRemovedHost = ({ hostSpecs }: HostSpecs, id: string): boolean =>
   hostSpecs.get(id)?.removed !== undefined

@@ -4,6 +4,7 @@
 import { randomBytes } from 'node:crypto'
 import type { Table } from '../cluster/store/table.ts'
 import { stableHash } from '../lib/hash.ts'
+import type { Advice } from '../lib/steps.ts'
 import { loadSettings } from '../spec/node-file/load-settings.ts'
 import { portsOnEveryHost } from '../spec/service/host-ports.ts'
 import { CONSUL_DNS_PORT } from '../spec/settings/api-ports.ts'
@@ -33,6 +34,7 @@ export type HostSettingsStatus = {
   name: string
   state: 'applied' | 'pending' | 'unreachable' | 'too-old'
   problems: readonly string[]
+  steps?: Advice['steps']
 }
 
 /** A host's node or its tunnel listens on these. */
@@ -120,8 +122,9 @@ export const toSettingsStatuses = (
       const { name, appliedSettings } = host
       const status = { name, problems: [] }
       if (!appliesSettings(host, settings)) return { ...status, state: 'too-old' }
-      if (appliedSettings?.hash === settingsHash(settings))
-        return { name, state: 'applied', problems: appliedSettings?.problems ?? [] }
+      const { hash, problems = [], steps } = appliedSettings ?? {}
+      if (hash === settingsHash(settings))
+        return { name, state: 'applied', problems, ...(steps && { steps }) }
       return { ...status, state: isDown(liveness.get(id)) ? 'unreachable' : 'pending' }
     })
     .sort((a, b) => (a.name < b.name ? -1 : 1))

@@ -37,7 +37,9 @@ export const updateHostSpec = (
   const id = resolveHostId(view, nameOrId, update.forget ? 'absent' : 'present')
   if (update.forget) {
     if (view.liveness.get(id) === 'up') {
-      throw new SchedulerError('conflict', `${nameOrId} is up; first run there: serfnode leave`)
+      throw new SchedulerError('conflict', `${nameOrId} is up`, {
+        steps: [{ text: 'first run there', command: 'serfnode leave', is_local: true }],
+      })
     }
     // In this order, so that no peer sees the removal alone and starts a service empty.
     giveUpVolumes(table, view, id)

@@ -33,8 +33,10 @@ export const storeOneOffRecord = (
   // With this record the project would be known, and every replica without a record be removed.
   if (unknownProjects?.includes(project)) {
     const reason = `this host has containers of ${project}, but its node has no record of them`
-    const message = `cannot run ${project}/${service}: ${reason}; run serfnode up first`
-    throw new SchedulerError('conflict', message)
+    const message = `cannot run ${project}/${service}: ${reason}`
+    throw new SchedulerError('conflict', message, {
+      steps: [{ text: 'first run', command: 'serfnode up' }],
+    })
   }
   const spec = toRecordSpec(settings)
   const name = `one-off.${stableHash([self, spec.version]).slice(0, 12)}`

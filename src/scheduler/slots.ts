@@ -60,20 +60,14 @@ export type Slot = {
   owner?: Claimant | undefined
   /** The host that should claim the replica next. */
   target?: { host: string; reason: string }
-  /** Why the replica runs nowhere, or cannot leave its host. */
+  /** Why the replica runs nowhere, or cannot leave its host. `steps` are the advice for that. */
   blocked?: string
-  /** What a user can do about `blocked`. */
   steps?: Advice['steps']
   /** It is blocked because one of its volumes is gone. */
   lacksVolume?: boolean
   /** For a job: this replica's part of the current run. */
   run?: RunStatus
 }
-
-export const toBlocked = (reason: Advice | string) =>
-  typeof reason === 'string'
-    ? { blocked: reason, steps: undefined }
-    : { blocked: reason.text, steps: reason.steps }
 
 type SlotContext = {
   state: ClusterState
@@ -194,7 +188,7 @@ const buildJobSlots = (
         owner,
         ...(group && { group }),
         ...(target && { target }),
-        ...(stall && toBlocked(stall)),
+        ...(stall && { blocked: stall.text, steps: stall.steps }),
       }
     })
 

@@ -174,7 +174,11 @@ export type HostFacts = HostHealthFacts & {
   /** By service key. For legacy services: by project. */
   ports: Readonly<Record<string, PublishedPortsStatus>>
   /** The shared settings that its node runs with, and what it could not apply. Absent for the defaults. */
-  appliedSettings?: { hash: string; problems: readonly string[] }
+  appliedSettings?: {
+    hash: string
+    problems: readonly string[]
+    steps?: readonly NextStep[] | undefined
+  }
   /** Absent on a host that knows only the legacy network. */
   network?: HostNetworkFacts
 }

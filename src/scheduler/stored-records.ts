@@ -105,7 +105,9 @@ export const StoredHostSchema = v.object({
       absentAddresses: v.optional(StringListSchema),
     }),
   ),
-  appliedSettings: v.optional(v.object({ hash: v.string(), problems: StringListSchema })),
+  appliedSettings: v.optional(
+    v.object({ hash: v.string(), problems: StringListSchema, steps: StoredStepsSchema }),
+  ),
   used: dictionary(FiniteNumberSchema),
   claims: dictionary(StoredClaimSchema),
   ...STORED_HEALTH_ENTRIES,

@@ -88,6 +88,7 @@ const toCertificateView = ({
   ...(failure && {
     failure: {
       reason: failure.reason,
+      ...(failure.steps && { steps: failure.steps }),
       count: failure.count,
       next_attempt: toTime(failure.retryAt),
       ...(failure.retry && { retry: failure.retry }),

@@ -2,6 +2,7 @@
 // states and times may be any string, lists may be absent, and unknown fields are dropped.
 
 import * as v from 'valibot'
+import { StoredStepsSchema } from '../lib/json-schemas.ts'
 import { TolerantTaskStatusSchema } from '../spec/task/status.ts'
 
 const optionalString = v.exactOptional(v.string())
@@ -52,6 +53,7 @@ const NodeStatusSchema = v.object({
   service_port: optionalString,
   ports: v.exactOptional(v.record(v.string(), v.array(v.string()))),
   warnings: stringList,
+  steps: StoredStepsSchema,
   partition: v.exactOptional(PartitionSchema),
   children: v.optional(v.array(ChildSchema), () => []),
 })

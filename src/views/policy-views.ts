@@ -2,6 +2,7 @@
 
 import type { InferReadonly } from '../lib/described-schemas.ts'
 import { splitServiceKey, toServiceKey } from '../lib/replica-key.ts'
+import { placeScheduledRun } from '../scheduler/jobs/bind-runs.ts'
 import { explainFailingSlot } from '../scheduler/jobs/failing-run.ts'
 import {
   type LoggedRun,
@@ -25,17 +26,19 @@ export type AutoscalerView = InferReadonly<typeof AutoscalerSchema>
 
 const toIso = (time: number): string => new Date(time).toISOString()
 
-export const toJobViews = ({ state }: ClusterView): JobView[] =>
-  [...state.services].flatMap(([serviceKey, { spec, deleting }]) => {
+export const toJobViews = (view: ClusterView): JobView[] =>
+  [...view.state.services].flatMap(([serviceKey, { spec, deleting }]) => {
     if (!spec.schedule || deleting) return []
     const [project, service] = splitServiceKey(serviceKey)
-    const { nextAt, obstacle, failure } = state.schedules.get(serviceKey) ?? {}
+    const { nextAt, obstacle, failure } = view.state.schedules.get(serviceKey) ?? {}
+    const steps = (obstacle || failure?.type === 'missed') && findSteps(serviceKey, view)
     return {
       project,
       service,
       schedule: formatSchedule(spec.schedule),
       next_run: nextAt === undefined ? undefined : toIso(nextAt),
       obstacle,
+      ...(steps && { steps }),
       failure: failure && {
         type: failure.type,
         planned: toIso(failure.plannedAt),
@@ -44,6 +47,11 @@ export const toJobViews = ({ state }: ClusterView): JobView[] =>
       },
     }
   })
+
+/** What helps the run that has a host, or else the next one. */
+const findSteps = (serviceKey: string, view: ClusterView): JobView['steps'] =>
+  view.slots.find((slot) => slot.serviceKey === serviceKey)?.steps ??
+  placeScheduledRun(serviceKey, view)?.binding.steps
 
 export const toJobHistories = (view: ClusterView): JobHistoryView[] =>
   toJobViews(view).map((job) => {

@@ -24,7 +24,7 @@ export type DeployView = InferReadonly<typeof DeploySchema>
 
 export type ReleaseFilter = { project?: string | undefined; service?: string | undefined }
 
-type Verdict = Pick<ReleaseView, 'outcome' | 'reason'>
+type Verdict = Pick<ReleaseView, 'outcome' | 'reason' | 'steps'>
 
 const FINAL_OUTCOMES: readonly StoredOutcome[] = ['failed', 'rolled-back', 'overruled']
 
@@ -104,8 +104,10 @@ const findFinalVerdict = (release: Release): Verdict | undefined => {
 /** The service's state also covers what is not stored, such as that no host fits at present. */
 const judgeCurrent = (release: Release, view: ServiceView | undefined): Verdict => {
   if (hasOutcome(release, 'deployed') || view?.state === 'ready') return { outcome: 'deployed' }
-  if (view?.state === 'failed' && view.trouble)
-    return { outcome: view.is_blocked ? 'waiting' : 'failed', reason: view.trouble.reason }
+  if (view?.state === 'failed' && view.trouble) {
+    const { reason, steps } = view.trouble
+    return { outcome: view.is_blocked ? 'waiting' : 'failed', reason, ...(steps && { steps }) }
+  }
   return findFinalVerdict(release) ?? { outcome: 'in-progress' }
 }
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { emptyClusterData } from '../../src/dashboard/cluster-data.ts'
-import { splitCommands } from '../../src/dashboard/commands.ts'
+import { describeLoss } from '../../src/dashboard/commands.ts'
 import { ownLevel } from '../../src/dashboard/model/impact.ts'
 import { buildModel } from '../../src/dashboard/model/model.ts'
 import type { TaskStatus } from '../../src/spec/task/status.ts'
@@ -33,6 +33,16 @@ describe('the problems of the dashboard', () => {
     const web = items.get('replica/shop/web/1')!
     // A rolling restart waits for the last two.
     assert.deepEqual([web.level, ownLevel(web), web.since], ['warn', 'ok', SINCE])
+  })
+
+  test('offer the steps of a replica, also at the cause of its outage', () => {
+    const step = { text: 'use its copy', command: 'serfnode volume accept shop_db' }
+    const { problems, items } = build((shop) => {
+      shop.loseH3()
+      Object.assign(shop.hosts.replicas[2]!, { steps: [step] })
+    })
+    for (const each of [problems[0], items.get('service/shop/db'), items.get('replica/shop/db/1')])
+      assert.ok(each?.steps?.includes(step))
   })
 
   test('have a lost host as a warning, unless it was drained or had the only node of a role', () => {
@@ -112,28 +122,9 @@ describe('the problems of the dashboard', () => {
   })
 })
 
-test('commands are found in advice, with their loss of data, but not in a quoted log', () => {
-  const cases = {
-    'restore it and run serfnode up, or accept an empty one: serfnode volume forget shop_data': [
-      'serfnode up',
-      'serfnode volume forget shop_data (loses)',
-    ],
-    'or for: serfnode host rm h2.example.': ['serfnode host rm h2.example (loses)'],
-    'run there: docker start serfnode-host; see: serfnode logs shop/db': [
-      'docker start serfnode-host',
-      'serfnode logs shop/db',
-    ],
-    'run serfnode up first': ['serfnode up'],
-    'exited with code 1; “try ”: serfnode host rm h1”': [],
-  }
-  for (const [text, expected] of Object.entries(cases)) {
-    const segments = splitCommands(text)
-    assert.equal(segments.map((segment) => segment.text).join(''), text)
-    assert.deepEqual(
-      segments.flatMap((each) =>
-        each.isCommand ? `${each.text}${each.loss ? ' (loses)' : ''}` : [],
-      ),
-      expected,
-    )
-  }
+test('warns of each command that gives up data, and of no other', () => {
+  assert.match(`${describeLoss('serfnode host rm h2.example')}`, /any data on h2\.example /)
+  for (const command of ['volume forget shop_data', 'volume accept shop_data', 'promote shop/db'])
+    assert.ok(describeLoss(`serfnode ${command}`), command)
+  assert.equal(describeLoss('serfnode logs promote'), undefined)
 })

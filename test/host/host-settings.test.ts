@@ -3,6 +3,7 @@ import { describe, type TestContext, test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
 import { createHostSettings } from '../../src/host/host-settings.ts'
 import { deferred } from '../../src/lib/async.ts'
+import type { Advice } from '../../src/lib/steps.ts'
 import { untilAborted } from '../../src/lib/time.ts'
 import { settingsHash, writeHostSettings } from '../../src/scheduler/host-settings.ts'
 import type { HostSettings } from '../../src/spec/settings/host-settings.ts'
@@ -16,7 +17,7 @@ const setUp = (t: TestContext, save = async () => {}, stored: HostSettings = STO
   const calls: string[] = []
   const table = createMemoryTable()
   writeHostSettings(table, stored)
-  const [relay, binding] = [deferred<string | undefined>(), deferred<string | undefined>()]
+  const [relay, binding] = [deferred<string | Advice | undefined>(), deferred<string | undefined>()]
   const settings = createHostSettings({
     shared: { stored, effective: stored, problems: [] },
     table: { ...table, save: () => save().then(() => void calls.push('save table')) },
@@ -52,9 +53,10 @@ describe('the settings of the hosts', () => {
   test('count as applied only when each port is published, or has failed', async (t) => {
     const { facts, relay } = setUp(t)
     assert.deepEqual(facts(), {})
-    relay.resolve('taken')
+    const steps = [{ text: 'choose another', command: 'serfnode host set api_publish=PORT' }]
+    relay.resolve({ text: 'taken', steps })
     await untilEqual(facts, {
-      appliedSettings: { hash: settingsHash(STORED)!, problems: ['taken'] },
+      appliedSettings: { hash: settingsHash(STORED)!, problems: ['taken'], steps },
     })
   })
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { formatReason } from '../../src/lib/steps.ts'
 import type { ServiceSpec } from '../../src/spec/service/service-spec.ts'
-import { formatReason } from '../../src/views/text/replica-labels.ts'
 import { placed, spec } from '../runtime/replicas/fixtures.ts'
 import { afterJob, deployed, job, needing, replicaOn, serviceOn, startsOf } from './job-fixtures.ts'
 import { createSimulation, type Simulation } from './simulation.ts'

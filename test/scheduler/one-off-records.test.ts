@@ -89,7 +89,10 @@ describe('a lone host that has lost its records', () => {
 
   test('refuses a one-off container, whose record would have the replicas removed', () => {
     const sim = loseRecords()
-    assert.throws(() => store(sim), { code: 'conflict', message: /run serfnode up first$/ })
+    assert.throws(() => store(sim), {
+      code: 'conflict',
+      steps: [{ text: 'first run', command: 'serfnode up' }],
+    })
     sim.run(3_000)
     assert.deepEqual([...sim.host('h1').containers.keys()], ['shop/db/1'])
     sim.up('h1', { db })

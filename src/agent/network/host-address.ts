@@ -5,6 +5,7 @@ import { readPeers } from '../../cluster/partition/peers-file.ts'
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { joinHostPort } from '../../lib/net.ts'
+import { formatStep } from '../../lib/steps.ts'
 import {
   type AddressMemory,
   formatAddressInputs,
@@ -96,8 +97,11 @@ export const resolveHostAddress = async (
 const NO_ROUTE = 'determine the address of the host: it has no default route; set SERF_IP'
 
 const describeAway = (address: string, { settings, name }: HostAddressOptions): string => {
-  const advice = settings.host ? `serfnode host address ${name} ADDRESS` : 'set SERF_IP'
-  return `no interface of this host has ${address}, so the node waits for it; if it will not come back: ${advice}`
+  // The other hosts cannot reach this one meanwhile, so the command is for this machine.
+  const step = settings.host
+    ? { text: 'run here', command: `serfnode host address ${name} ADDRESS`, is_local: true }
+    : { text: 'set SERF_IP' }
+  return `no interface of this host has ${address}, so the node waits for it; if it will not come back, ${formatStep(step)}`
 }
 
 const createMemory = async (options: HostAddressOptions): Promise<AddressMemory> => {

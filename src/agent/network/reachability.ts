@@ -6,6 +6,7 @@ import { createReachabilityResponder } from '../../cluster/diagnostics/reachabil
 import type { SerfQuerier } from '../../cluster/membership/query-member.ts'
 import type { Logger } from '../../lib/log.ts'
 import { canConnectTcp } from '../../lib/net.ts'
+import type { Advice } from '../../lib/steps.ts'
 import type { Settings } from '../../spec/types.ts'
 import type { PeerChannel } from '../cluster/peer-channel.ts'
 import type { BootRecord } from '../node/boot.ts'
@@ -25,7 +26,7 @@ type NodeReachabilityOptions = {
   }
   channel: Pick<PeerChannel, 'received'>
   blameOverload: BlameOverload
-  onProblem(topic: string, problem: string | undefined): void
+  onProblem(topic: string, problem: string | Advice | undefined): void
   /** Called when the ports that the relay publishes for the children change. */
   onPublished(): void
   /** Exits the agent, so that its supervisor restarts it. */

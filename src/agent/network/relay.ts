@@ -1,6 +1,7 @@
 import type { PortMap } from '../../drivers/docker/container-types.ts'
 import { createWaker } from '../../lib/async.ts'
 import type { Logger } from '../../lib/log.ts'
+import type { Advice } from '../../lib/steps.ts'
 import { watchLocalAddresses } from '../../network/advertise/local-address.ts'
 import type { RelaySpec } from '../../network/advertise/relay/relay-container.ts'
 import { superviseRelay } from '../../network/advertise/relay/supervise-relay.ts'
@@ -13,7 +14,7 @@ type NodeRelayOptions = {
   settings: Pick<Settings, 'forwarder_port'>
   boot: BootRecord
   engine: LocalEngine | undefined
-  onProblem(problem: string | undefined): void
+  onProblem(problem: string | Advice | undefined): void
   /** Called when the ports that the relay publishes for the children change. */
   onPublished(): void
   log: Logger

@@ -31,10 +31,11 @@ export const STATE_FILES: Readonly<Record<string, string>> = {
   [`${STATE_DIR}/${SECRET_FILE}`]: 'the secret came from the token or from another node',
   [`${STATE_DIR}/${PEERS_FILE}`]: 'if this node finds no member, give it a PEER',
   [`${STATE_DIR}/address.json`]: 'the node looks up the address of its host again',
-  [`${STATE_DIR}/address-choice.json`]: 'check the address of this host: serfnode host address',
+  [`${STATE_DIR}/address-choice.json`]:
+    'check the address of this host, which the command host address shows',
   [KV_FILE]: `${REFILLED}; keys that only this node had are lost`,
   [CLUSTER_STATE_FILE]:
-    'other hosts fill it again; without one, run serfnode up for each project that serfnode ps lacks',
+    'other hosts fill it again; without one, repeat up for each project that ps lacks',
   [SERVICES_FILE]: "the host's id is recovered from its records",
   [TUNNEL_PEERS_FILE]: REFILLED,
   [HOST_SETTINGS_FILE]: "the settings are recovered from the host's records",
@@ -45,7 +46,7 @@ export const STATE_FILES: Readonly<Record<string, string>> = {
   [CHILD_EXITS_FILE]: 'children that look finished stay so; start one with docker start',
   [CHILD_RESTARTS_FILE]: 'the restarts of children count from 0 again',
   [REPLICA_RESTARTS_FILE]: 'the restarts of replicas count from 0 again',
-  [ROLE_FILE]: 'if this node led its role or was drained, run serfnode lead or drain again',
+  [ROLE_FILE]: 'if this node led its role or was drained, repeat the command lead or drain',
   [BOOT_FILE]: 'this node has joined as a new member',
   [OWN_INSPECT_FILE]: 'the Docker engine fills it again',
 }

@@ -6,6 +6,7 @@ import { describeError } from '../../lib/errors.ts'
 import { createNotifier } from '../../lib/feed.ts'
 import { writeAtomic } from '../../lib/files.ts'
 import type { Logger } from '../../lib/log.ts'
+import { type Advice, toWarnings } from '../../lib/steps.ts'
 import { pause } from '../../lib/time.ts'
 import type { Reachability } from '../../network/advertise/decide-reachability.ts'
 import type { TaskStatus } from '../../spec/task/status.ts'
@@ -32,6 +33,7 @@ export type NodeStatus = NodeAdvertisement & {
   /** The roles that its children need or want. */
   needs?: readonly string[]
   warnings: string[]
+  steps?: Advice['steps']
   /** Absent until the first partition check. */
   partition?: Partition
   children: TaskStatus[]
@@ -39,7 +41,7 @@ export type NodeStatus = NodeAdvertisement & {
 
 /** Keeps status.json equal to the latest status. A burst of changes results in one write. */
 export const createStatusFile = (initial: NodeStatus, log: Logger, path = STATUS_FILE) => {
-  const warningsByTopic = new Map<string, string>()
+  const warningsByTopic = new Map<string, string | Advice>()
   let current = initial
   let written = ''
   let isWriting = false
@@ -80,10 +82,12 @@ export const createStatusFile = (initial: NodeStatus, log: Logger, path = STATUS
     changes,
     set,
     /** Sets the warning about `topic`, or clears it with undefined. */
-    setWarning: (topic: string, warning: string | undefined): void => {
+    setWarning: (topic: string, warning: string | Advice | undefined): void => {
       if (warning === undefined) warningsByTopic.delete(topic)
       else warningsByTopic.set(topic, warning)
-      set({ warnings: [...initial.warnings, ...new Set(warningsByTopic.values())] })
+      const { steps: _, ...rest } = current
+      update({ ...rest, ...toWarnings([...initial.warnings, ...warningsByTopic.values()]) })
+      set({})
     },
     /** Records what the node currently advertises. */
     setAdvertised: ({

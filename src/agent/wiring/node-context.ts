@@ -1,5 +1,6 @@
 import type { Catalog } from '../../cluster/catalog/catalog.ts'
 import type { Logger } from '../../lib/log.ts'
+import type { Advice } from '../../lib/steps.ts'
 import type { Settings } from '../../spec/types.ts'
 import type { BootRecord } from '../node/boot.ts'
 import type { LocalEngine } from '../node/local-node.ts'
@@ -11,7 +12,7 @@ export type NodeContext = {
   engine: LocalEngine | undefined
   catalog: Catalog
   /** Called with undefined when the problem with `topic` is resolved. */
-  onProblem(topic: string, problem: string | undefined): void
+  onProblem(topic: string, problem: string | Advice | undefined): void
   log: Logger
   signal: AbortSignal
 }

@@ -148,6 +148,13 @@ export type NodeStatus = {
   /** The epoch of the gossip key; absent if it is 0. */
   readonly epoch?: string
   readonly warnings: readonly string[]
+  /** What to do about the warnings. */
+  readonly steps?: readonly {
+    readonly text: string
+    readonly command?: string
+    readonly is_local?: boolean
+    readonly warning?: string
+  }[]
   /** Absent until the node's first partition check. */
   readonly partition?: Partition
   readonly children: readonly Child[]

@@ -113,8 +113,10 @@ const resolveMember = (api: NodeApi, idOrName: string): Member => {
     const message = 'the members are not known yet: this node is still waiting for serf'
     throw new HttpError('not-known', message, { retryable: true })
   }
-  const message = `there is no member ${idOrName.slice(0, 100)} in this cluster; to list them: serfnode members, or /v1/members`
-  throw new HttpError('no-route', message)
+  const message = `there is no member ${idOrName.slice(0, 100)} in this cluster`
+  throw new HttpError('no-route', message, {
+    steps: [{ text: 'to list them, get /v1/members or run', command: 'serfnode members' }],
+  })
 }
 
 const startTime = ({ tags }: Member): number => Number(tags['timestamp'] ?? 0)

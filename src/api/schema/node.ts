@@ -6,6 +6,7 @@ import {
   TimestampSchema,
 } from '../../lib/described-schemas.ts'
 import { TaskStatusSchema } from '../../spec/task/status.ts'
+import { StepsSchema } from '../../views/schema/problem.ts'
 import { MemberIdSchema, PortsSchema, StartTimeSchema } from './catalog.ts'
 import { IndexSchema, ProblemSchema } from './common.ts'
 
@@ -64,6 +65,7 @@ export const NodeSchema = v.strictObject({
   peer_port: v.optional(describedString('The port of the peer channel, as other nodes reach it.')),
   epoch: v.optional(describedString('The epoch of the gossip key. Absent if it is 0.')),
   warnings: v.array(v.string()),
+  steps: StepsSchema,
   /** Absent until the node's first partition check. */
   partition: v.optional(PartitionSchema),
   children: v.array(TaskStatusSchema),
@@ -109,6 +111,7 @@ const SettingsStatusesSchema = v.array(
     name: v.string(),
     state: v.picklist(['applied', 'pending', 'unreachable', 'too-old']),
     problems: v.array(describedString('What it could not apply.')),
+    steps: StepsSchema,
   }),
 )
 

@@ -1,5 +1,6 @@
 import * as v from 'valibot'
 import { CountSchema, described, describedString } from '../../lib/described-schemas.ts'
+import { StepsSchema } from '../../views/schema/problem.ts'
 import { DeploySchema, ReleaseSchema } from '../../views/schema/release.ts'
 import { ProjectServiceSchema } from '../../views/schema/service.ts'
 import { IndexSchema } from './common.ts'
@@ -61,6 +62,7 @@ export const UpPreviewSchema = v.strictObject({
       replicas: v.strictObject({ from: CountSchema, to: CountSchema }),
       runs: v.optional(described(v.boolean(), 'For a job: whether it would get a new run.')),
       problem: v.optional(describedString('Why a replica would get no host.')),
+      steps: StepsSchema,
       misplaced: v.optional(
         v.array(describedString('Why replicas would stay on a host that the file rules out.')),
       ),

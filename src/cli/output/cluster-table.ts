@@ -16,7 +16,7 @@ type ClusterRow = NodeRow<ClusterNodeView>
  * On a terminal, host and node appear once, above the children. Otherwise each line repeats them,
  * for grep.
  */
-const clusterColumns = (nowMs: number, isTree: boolean): Column<ClusterRow>[] => [
+const clusterColumns = (nowMs: number, isTree: boolean, prefix?: string): Column<ClusterRow>[] => [
   {
     title: 'HOST',
     value: ({ node, child }) => (child && isTree ? '' : (node.host ?? '')),
@@ -66,7 +66,7 @@ const clusterColumns = (nowMs: number, isTree: boolean): Column<ClusterRow>[] =>
     overflow: 'end',
     optional: true,
   },
-  reasonColumn(nowMs, 4),
+  reasonColumn(nowMs, 4, prefix),
 ]
 
 /** The nodes of a cluster with their children, as `ps --cluster` prints them. */
@@ -74,4 +74,5 @@ export const renderCluster = (
   nodes: readonly ClusterNodeView[],
   screen: Pick<Screen, 'columns' | 'paint'>,
   nowMs: number,
-): string => renderRows(nodes, (isTree) => clusterColumns(nowMs, isTree), screen)
+  prefix?: string,
+): string => renderRows(nodes, (isTree) => clusterColumns(nowMs, isTree, prefix), screen)

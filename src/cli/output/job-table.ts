@@ -1,3 +1,4 @@
+import { formatSteps } from '../../lib/steps.ts'
 import type { Screen, Style } from '../../lib/terminal/screen.ts'
 import { formatAge } from '../../spec/units.ts'
 import type { JobRunView, JobView } from '../../views/policy-views.ts'
@@ -13,16 +14,22 @@ export const describeNextRun = ({ next_run }: JobView, nowMs: number): string =>
   return ms > 0 ? `${formatUtc(next_run)} (in ${formatAge(ms)})` : `due for ${formatAge(-ms)}`
 }
 
-const describeTrouble = ({ obstacle, failure }: JobView): string =>
+const describeTrouble = ({ obstacle, failure, steps = [] }: JobView, prefix?: string): string =>
   [
     obstacle,
     failure &&
       `the run of ${formatUtc(failure.planned)} ${failure.type === 'missed' ? 'was missed' : 'failed'}: ${failure.reason}`,
+    formatSteps(steps, prefix),
   ]
     .filter(Boolean)
     .join('; ')
 
-export const renderJobs = (jobs: readonly JobView[], screen: Screen, nowMs: number): string =>
+export const renderJobs = (
+  jobs: readonly JobView[],
+  screen: Screen,
+  nowMs: number,
+  prefix?: string,
+): string =>
   renderTable<JobView>(
     [
       { title: 'JOB', value: jobName, rank: 0 },
@@ -33,7 +40,13 @@ export const renderJobs = (jobs: readonly JobView[], screen: Screen, nowMs: numb
         rank: 1,
         overflow: 'never',
       },
-      { title: 'NOTE', value: describeTrouble, rank: 3, overflow: 'below', optional: true },
+      {
+        title: 'NOTE',
+        value: (job) => describeTrouble(job, prefix),
+        rank: 3,
+        overflow: 'below',
+        optional: true,
+      },
     ],
     jobs,
     screen,

@@ -1,4 +1,5 @@
 import { memberDisplayState, UNREACHABLE } from '../../cluster/catalog/display-state.ts'
+import { listWarnings } from '../../lib/steps.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import type { Screen, Style } from '../../lib/terminal/screen.ts'
 import { wrap } from '../../lib/terminal/text-width.ts'
@@ -135,8 +136,9 @@ export const renderReport = (
   screen: Pick<Screen, 'columns' | 'paint'>,
   nowMs: number,
   machines = NO_MACHINES,
+  prefix?: string,
 ): string => {
-  const { id, role, version, timestamp, container, warnings, children } = report
+  const { id, role, version, timestamp, container, children } = report
   const { name, phase = report.phase } = asMachine(machines, report)
   const age =
     timestamp === undefined ? '' : `, started ${formatAge(nowMs - Number(timestamp) * 1000)} ago`
@@ -161,7 +163,9 @@ export const renderReport = (
       text: title,
       style: severityStyle(severity),
     })),
-    ...warnings.map((text): ReportLine => ({ label: 'warning', text, style: 'yellow' })),
+    ...listWarnings(report, prefix).map(
+      (text): ReportLine => ({ label: 'warning', text, style: 'yellow' }),
+    ),
   ]
   const textWidth = Math.max(20, (screen.columns ?? Number.POSITIVE_INFINITY) - LABEL_WIDTH)
   const head = lines.flatMap(({ label, text, style }) =>

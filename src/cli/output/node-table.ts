@@ -1,4 +1,5 @@
 import { memberDisplayState, UNREACHABLE } from '../../cluster/catalog/display-state.ts'
+import { listWarnings } from '../../lib/steps.ts'
 import type { Screen, Style } from '../../lib/terminal/screen.ts'
 import type { EngineNodeView } from '../../operations/inspect/node-views.ts'
 import { CRASH_LOOP, taskState } from '../../spec/task/task-state.ts'
@@ -41,7 +42,8 @@ const NODE_STATE_WORDS = new Map<string, string>([
   ...['failed', 'leaving', 'none'].map((status) => [status, memberDisplayState(status)] as const),
 ])
 
-export const NO_NODE = 'no node on this Docker engine; to start one: serfnode run IMAGE'
+export const describeNoNode = (prefix: string): string =>
+  `no node on this Docker engine; to start one: ${prefix} run IMAGE`
 
 /** The style for the state of a node or child. */
 export const stateStyle = (state: string): Style => STATE_STYLES[state] ?? 'dim'
@@ -60,15 +62,20 @@ const rowName = ({ node, child }: EngineNodeRow, isTree: boolean): string => {
 }
 
 /** Why a node or child is in its state; moves below the row if it does not fit. */
-export const reasonColumn = (nowMs: number, rank: number): Column<NodeRow<TableNode>> => ({
+export const reasonColumn = (
+  nowMs: number,
+  rank: number,
+  prefix?: string,
+): Column<NodeRow<TableNode>> => ({
   title: 'REASON',
-  value: ({ node, child }) => (child ? formatChildReason(child, nowMs) : node.warnings.join('; ')),
+  value: ({ node, child }) =>
+    child ? formatChildReason(child, nowMs) : listWarnings(node, prefix).join('; '),
   rank,
   overflow: 'below',
   optional: true,
 })
 
-const nodeColumns = (nowMs: number, isTree: boolean): Column<EngineNodeRow>[] => [
+const nodeColumns = (nowMs: number, isTree: boolean, prefix?: string): Column<EngineNodeRow>[] => [
   { title: 'NODE', value: (row) => rowName(row, isTree), rank: 0, minWidth: 12 },
   {
     title: 'STATE',
@@ -103,7 +110,7 @@ const nodeColumns = (nowMs: number, isTree: boolean): Column<EngineNodeRow>[] =>
     overflow: 'end',
     optional: true,
   },
-  reasonColumn(nowMs, 3),
+  reasonColumn(nowMs, 3, prefix),
 ]
 
 /** Renders nodes, each followed by its children. `isTree` is true on a terminal. */
@@ -124,4 +131,5 @@ export const renderNodes = (
   nodes: readonly EngineNodeView[],
   screen: Pick<Screen, 'columns' | 'paint'>,
   nowMs: number,
-): string => renderRows(nodes, (isTree) => nodeColumns(nowMs, isTree), screen)
+  prefix?: string,
+): string => renderRows(nodes, (isTree) => nodeColumns(nowMs, isTree, prefix), screen)

@@ -1,5 +1,6 @@
 import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { requireHost } from '../../connect/nodes/find-host.ts'
+import { listWarnings, type Warnings } from '../../lib/steps.ts'
 import { fetchPlacement, type PlacedCluster } from '../../operations/inspect/fetch-placement.ts'
 import type { EngineNodeView } from '../../operations/inspect/node-views.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
@@ -41,21 +42,22 @@ export const printNodesAndServices = async (
   const { out } = context
   const { cluster, isPartial } = await fetchPlacement(context)
   const nowMs = Date.now()
+  const prefix = commandPrefix(context)
   if (json) {
     out.line(JSON.stringify(cluster ? withReplicas(nodes, cluster, nowMs) : nodes, null, 2))
   } else if (cluster) {
     const others = withMachines(cluster.machines, withoutHostNode(nodes, cluster.placement))
-    if (others.length > 0) out.write(`${renderNodes(others, out, nowMs)}\n`)
+    if (others.length > 0) out.write(`${renderNodes(others, out, nowMs, prefix)}\n`)
     out.write(
       renderPlacement(
         cluster.placement,
-        withNodeWarnings(nodes, cluster),
+        withNodeWarnings(nodes, cluster, prefix),
         out,
         nowMs,
-        commandPrefix(context),
+        prefix,
       ),
     )
-  } else out.write(renderNodes(nodes, out, nowMs))
+  } else out.write(renderNodes(nodes, out, nowMs, prefix))
   return exitCodeOfView({ isPartial })
 }
 
@@ -96,14 +98,19 @@ const withoutHostNode = (
 const withNodeWarnings = (
   nodes: readonly EngineNodeView[],
   { placement, machines }: PlacedCluster,
+  prefix: string,
 ): Machines => {
-  const { warnings = [] } = nodes.find((node) => isHostNode(node, placement)) ?? {}
+  const { warnings = [], steps }: Partial<Warnings> =
+    nodes.find((node) => isHostNode(node, placement)) ?? {}
   const notices = placement.notices.map(({ text }) => text).join('; ')
   const hosts = machines.hosts.map((host) => {
     if (host.id !== placement.self) return host
     const shown = host.warnings.join('; ')
     const added = warnings.filter((text) => text !== notices && !shown.includes(text))
-    return { ...host, warnings: [...host.warnings, ...added] }
+    return {
+      ...host,
+      warnings: [...host.warnings, ...listWarnings({ warnings: added, steps }, prefix)],
+    }
   })
   return { ...machines, hosts }
 }

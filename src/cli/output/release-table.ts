@@ -1,4 +1,5 @@
 import { toServiceKey } from '../../lib/replica-key.ts'
+import { formatReason } from '../../lib/steps.ts'
 import type { Screen, Style } from '../../lib/terminal/screen.ts'
 import { formatImage } from '../../operations/releases/release-names.ts'
 import { formatAge } from '../../spec/units.ts'
@@ -25,6 +26,7 @@ export const renderReleases = (
   releases: readonly ReleaseView[],
   screen: Pick<Screen, 'columns' | 'paint'>,
   clock: number,
+  prefix?: string,
 ): string => {
   const columns: Column<ReleaseView>[] = [
     { title: 'SERVICE', rank: 2, value: ({ project, service }) => toServiceKey(project, service) },
@@ -40,7 +42,13 @@ export const renderReleases = (
     },
     COMMIT_COLUMN,
     { title: 'CHANGES', rank: 6, overflow: 'below', optional: true, value: describeChanges },
-    { title: 'REASON', rank: 7, overflow: 'below', optional: true, value: describeReason },
+    {
+      title: 'REASON',
+      rank: 7,
+      overflow: 'below',
+      optional: true,
+      value: (each) => describeReason(each, prefix),
+    },
   ]
   return renderTable(columns, releases, screen)
 }
@@ -114,5 +122,7 @@ const describeChanges = ({ changes, rollback_to }: ReleaseView): string => {
   return rollback_to === undefined ? names : `rollback to ${rollback_to}: ${names}`
 }
 
-const describeReason = ({ outcome, reason = '' }: ReleaseView): string =>
-  outcome === 'overruled' ? 'a later change on the other side of a partition won' : reason
+const describeReason = ({ outcome, reason = '', steps }: ReleaseView, prefix?: string): string =>
+  outcome === 'overruled'
+    ? 'a later change on the other side of a partition won'
+    : formatReason({ reason, steps }, prefix)

@@ -7,9 +7,9 @@ import { parseCopyName } from '../../spec/service/volume-copies.ts'
 import { formatAge } from '../../spec/units.ts'
 import type { HandoverView } from '../../views/custody-view.ts'
 import {
-  describeHandover,
   describeMove,
   describeStandby,
+  formatHandover,
   isUnderWay,
   listVolumes,
 } from '../../views/diagnosis/custody-notes.ts'
@@ -113,19 +113,21 @@ export const renderHosts = (
 const hasOldDataAtHand = ({ installed, kept }: HandoverView): boolean =>
   installed && kept.some(({ name }) => parseCopyName(name))
 
-const listCustodyNotes = (placement: PlacementView, nowMs: number): string[] => {
+const listCustodyNotes = (placement: PlacementView, nowMs: number, prefix: string): string[] => {
   const { moves = [], standbys = [], handovers = [] } = placement.custody ?? {}
   const open = handovers.filter(({ kept, installed }) => kept.length > 0 || !installed)
   return [
     ...moves
       .filter(isUnderWay)
       .map((each) => `${listVolumes(each)}: ${describeMove(each, placement)}`),
-    ...standbys.map((each) => `${listVolumes(each)}: ${describeStandby(each, placement, nowMs)}`),
-    ...open.map((each) => `${listVolumes(each)}: ${describeHandover(each, placement)}`),
+    ...standbys.map(
+      (each) => `${listVolumes(each)}: ${describeStandby(each, placement, nowMs, prefix)}`,
+    ),
+    ...open.map((each) => `${listVolumes(each)}: ${formatHandover(each, placement, prefix)}`),
     ...(open.some(hasOldDataAtHand)
       ? [
-          'to save old data: serfnode volume export NAME -o FILE',
-          'to delete old data: serfnode volume rm NAME',
+          `to save old data: ${prefix} volume export NAME -o FILE`,
+          `to delete old data: ${prefix} volume rm NAME`,
         ]
       : []),
   ]
@@ -137,7 +139,7 @@ export const renderPlacement = (
   machines: Machines,
   screen: Screen,
   nowMs: number,
-  prefix?: string,
+  prefix = 'serfnode',
 ): string => {
   const { replicas, ingress, notices, jobs = [], problems = [] } = placement
   const rows = replicas
@@ -148,9 +150,9 @@ export const renderPlacement = (
   return [
     renderHosts(machines, screen),
     rows.length > 0 && renderTable(replicaColumns(nowMs), rows, screen),
-    ingress && renderUrls(ingress, screen),
-    jobs.length > 0 && renderJobs(jobs, screen, nowMs),
-    listCustodyNotes(placement, nowMs)
+    ingress && renderUrls(ingress, screen, prefix),
+    jobs.length > 0 && renderJobs(jobs, screen, nowMs, prefix),
+    listCustodyNotes(placement, nowMs, prefix)
       .map((line) => `${printable(line)}\n`)
       .join(''),
     notices.map(({ time, text }) => `${formatUtc(time)}  ${printable(text)}\n`).join(''),

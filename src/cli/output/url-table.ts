@@ -2,7 +2,7 @@ import { toServiceKey } from '../../lib/replica-key.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import type { Screen, Style } from '../../lib/terminal/screen.ts'
 import type { IngressView, UrlView } from '../../views/ingress-view.ts'
-import { describeProxy, formatUrlNote } from '../../views/text/url-texts.ts'
+import { describeProxy, formatOrderFailure, formatUrlNote } from '../../views/text/url-texts.ts'
 import { type Column, renderTable } from './table.ts'
 
 const NONE = '-'
@@ -15,7 +15,7 @@ const STYLES: Readonly<Record<string, Style>> = {
   failed: 'red',
 }
 
-const COLUMNS: Column<UrlView>[] = [
+const urlColumns = (prefix?: string): Column<UrlView>[] => [
   { title: 'URL', value: ({ url }) => url, rank: 0, minWidth: 28 },
   {
     title: 'SERVICE',
@@ -37,12 +37,22 @@ const COLUMNS: Column<UrlView>[] = [
     overflow: 'never',
   },
   { title: 'HOSTS', value: ({ hosts }) => hosts.join(',') || NONE, rank: 4, overflow: 'end' },
-  { title: 'NOTE', value: formatUrlNote, rank: 6, overflow: 'below', optional: true },
+  {
+    title: 'NOTE',
+    value: (url) => formatUrlNote(url, (certificate) => formatOrderFailure(certificate, prefix)),
+    rank: 6,
+    overflow: 'below',
+    optional: true,
+  },
 ]
 
 /** The URLs, and a line for each host that has not confirmed them. */
-export const renderUrls = ({ urls, proxies }: IngressView, screen: Screen): string =>
-  renderTable(COLUMNS, urls, screen) +
+export const renderUrls = (
+  { urls, proxies }: IngressView,
+  screen: Screen,
+  prefix?: string,
+): string =>
+  renderTable(urlColumns(prefix), urls, screen) +
   proxies
     .filter(({ state }) => state !== 'current')
     .map((proxy) => `${printable(describeProxy(proxy))}\n`)

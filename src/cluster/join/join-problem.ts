@@ -1,7 +1,12 @@
 import type { RefusalReason } from '../../drivers/serf/refusal-reason.ts'
 import { describeError, SerfnodeError } from '../../lib/errors.ts'
+import { formatStep } from '../../lib/steps.ts'
 
-const TOKEN_HINT = 'use the token of its cluster, printed on any node there with: serfnode token'
+const TOKEN_HINT = formatStep({
+  text: 'use the token of its cluster, printed on any node there with',
+  command: 'serfnode token',
+  is_local: true,
+})
 const GOSSIP_PORT_HINT = 'the gossip port is 7946 unless it was changed'
 
 const PROBLEMS: Readonly<Record<RefusalReason, string>> = {

@@ -189,7 +189,7 @@ export const createKeyManager = (options: KeyManagerOptions) => {
       if (epochs.length >= MAX_KEYRING_SIZE) throw keyringFullError(status())
       const last = newestEpoch()
       const epoch = last > inUse ? last : last + 1
-      if (epoch > MAX_KEY_EPOCH) throw new ClusterError('conflict', EPOCHS_EXHAUSTED)
+      if (epoch > MAX_KEY_EPOCH) throw epochsExhaustedError()
       const deadline = performance.now() + (options.rotateMs ?? 20_000)
       for (;;) {
         try {
@@ -213,7 +213,10 @@ export const createKeyManager = (options: KeyManagerOptions) => {
 
 export type KeyManager = ReturnType<typeof createKeyManager>
 
-const EPOCHS_EXHAUSTED = `rotate the gossip key: epoch ${MAX_KEY_EPOCH} is the last one; start again from 0 with: serfnode keys replace-secret`
+const epochsExhaustedError = (): ClusterError =>
+  new ClusterError('conflict', `rotate the gossip key: epoch ${MAX_KEY_EPOCH} is the last one`, {
+    steps: [{ text: 'start again from 0 with', command: 'serfnode keys replace-secret' }],
+  })
 
 const keyringFullError = ({ epochs, kept_for }: KeyringStatus): ClusterError =>
   new ClusterError(

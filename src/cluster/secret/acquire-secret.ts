@@ -1,5 +1,6 @@
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
+import { formatStep } from '../../lib/steps.ts'
 import { backoffMs, pause } from '../../lib/time.ts'
 import { adoptSecret, findSuccessor } from './replace/catch-up.ts'
 import { hasRetired, learnChoice, type SecretState } from './replace/secret-state.ts'
@@ -39,13 +40,19 @@ export type AcquiredSecret = SecretState & { from: 'token' | 'state' | 'engine' 
 
 const FAST_ATTEMPTS = 20
 
+const PRINT_TOKEN = formatStep({
+  text: 'print it on any node with',
+  command: 'serfnode token',
+  is_local: true,
+})
+
 /** Founding now would create a second cluster and overwrite the only copy of the secret. */
-const DAMAGED_SECRET_MESSAGE = `the saved secret of the cluster in ${STATE_DIR}/${SECRET_FILE} is damaged, so this node cannot join yet: waiting; start another node of the cluster here, or give SERFNODE_TOKEN_FILE or SERFNODE_TOKEN (print it on any node with: serfnode token), or remove the file to start a new cluster`
+const DAMAGED_SECRET_MESSAGE = `the saved secret of the cluster in ${STATE_DIR}/${SECRET_FILE} is damaged, so this node cannot join yet: waiting; start another node of the cluster here, or give SERFNODE_TOKEN_FILE or SERFNODE_TOKEN (${PRINT_TOKEN}), or remove the file to start a new cluster`
 
 const waitingMessage = (hasEngine: boolean): string =>
   hasEngine
-    ? 'PEER is set, but no node on this Docker engine has the secret of the cluster: waiting; start the peer here, or give SERFNODE_TOKEN_FILE or SERFNODE_TOKEN (print it on any node with: serfnode token)'
-    : 'PEER is set, but there is neither a token nor a Docker socket to get the secret of the cluster: add -v /var/run/docker.sock:/var/run/docker.sock, or give SERFNODE_TOKEN_FILE or SERFNODE_TOKEN (print it on any node with: serfnode token)'
+    ? `PEER is set, but no node on this Docker engine has the secret of the cluster: waiting; start the peer here, or give SERFNODE_TOKEN_FILE or SERFNODE_TOKEN (${PRINT_TOKEN})`
+    : `PEER is set, but there is neither a token nor a Docker socket to get the secret of the cluster: add -v /var/run/docker.sock:/var/run/docker.sock, or give SERFNODE_TOKEN_FILE or SERFNODE_TOKEN (${PRINT_TOKEN})`
 
 /**
  * Gets the cluster secret from a token, the saved state or another node on the engine, in that

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto'
+import { formatStep } from '../../lib/steps.ts'
 import { ClusterError } from '../cluster-error.ts'
 import { clusterId, SECRET_BYTES } from './secret.ts'
 import { splitToken, type TokenParts } from './token-parts.ts'
@@ -42,7 +43,9 @@ export const decodeToken = (text: string): JoinToken => {
 }
 
 const invalidToken = (problem: string): ClusterError =>
-  new ClusterError('token', `join token: ${problem}; print a complete one with: serfnode token`)
+  new ClusterError('token', `join token: ${problem}; ${formatStep(PRINT_TOKEN)}`)
+
+const PRINT_TOKEN = { text: 'print a complete one with', command: 'serfnode token', is_local: true }
 
 /** A typo in a hash changes at most this many characters. A wrong input changes nearly all. */
 const MAX_TYPO_CHARACTERS = 2

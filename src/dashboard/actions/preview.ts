@@ -1,6 +1,7 @@
 // Describes what an action would do, for the confirmation dialog.
 
 import { toServiceKey } from '../../lib/replica-key.ts'
+import type { NextStep } from '../../lib/steps.ts'
 import type { PlacementView, ReplicaView } from '../../views/placement-view.ts'
 import { formatRelease } from '../../views/text/release-id.ts'
 import { replicaName } from '../../views/text/replica-labels.ts'
@@ -9,10 +10,11 @@ import type { ClusterMonitor } from '../collect/monitor.ts'
 import { connectMember, DashboardError } from '../link.ts'
 import { byOwnProblem, createImpactFinder } from '../model/impact.ts'
 import { replicaId } from '../model/services.ts'
-import type { DashboardAction, DashboardItem } from '../protocol.ts'
+import type { ActionPreview, DashboardAction, DashboardItem } from '../protocol.ts'
 
 /** One sentence for each replica that differs between two placements. */
-const describePlacementChanges = (before: PlacementView, after: PlacementView): string[] => {
+const describePlacementChanges = (before: PlacementView, after: PlacementView): ActionPreview => {
+  const advice = new Map<string | undefined, NextStep>()
   const hostName = ({ host }: ReplicaView): string =>
     after.hosts.find(({ id }) => id === host)?.name ?? 'no host'
   const remaining = new Map(before.replicas.map((replica) => [replicaId(replica), replica]))
@@ -20,8 +22,10 @@ const describePlacementChanges = (before: PlacementView, after: PlacementView): 
     const previous = remaining.get(replicaId(next))
     remaining.delete(replicaId(next))
     const name = replicaName(next)
-    if (next.stuck && next.stuck !== previous?.stuck)
+    if (next.stuck && next.stuck !== previous?.stuck) {
+      for (const step of next.steps ?? []) advice.set(step.command, step)
       return `${name} ${next.host ? `remains on ${hostName(next)}` : 'cannot start'}: ${next.stuck}.`
+    }
     if (!previous) return `${name} starts on ${hostName(next)}.`
     return previous.host === next.host
       ? []
@@ -31,9 +35,9 @@ const describePlacementChanges = (before: PlacementView, after: PlacementView): 
     (replica) =>
       `${replicaName(replica)} is removed from ${hostName(replica)}. Its volumes are kept.`,
   )
-  return changes.length + removals.length > 0
-    ? [...changes, ...removals]
-    : ['No replica is started, moved or removed.']
+  const steps = [...changes, ...removals]
+  if (steps.length === 0) return { steps: ['No replica is started, moved or removed.'] }
+  return { steps, advice: [...advice.values()] }
 }
 
 /** Whether the item's service or role stays available while the item is down. */
@@ -88,7 +92,7 @@ const describeRollback = (item: DashboardItem, { data }: ClusterMonitor): string
       ? ['It is a job, and runs again in that version.']
       : []),
     'Data is not rolled back.',
-    'The Compose file stays as it is, so the next serfnode up updates it again.',
+    'The Compose file stays as it is, so the next up updates it again.',
   ]
 }
 
@@ -97,20 +101,25 @@ export const previewAction = async (
   { verb, id, replicas }: DashboardAction,
   cluster: ClusterMonitor,
   signal: AbortSignal,
-): Promise<string[]> => {
+): Promise<ActionPreview> => {
   const item = cluster.item(id)
-  if (verb === 'restart') return describeRestart(item, cluster)
-  if (verb === 'rollback') return describeRollback(item, cluster)
+  if (verb === 'restart') return { steps: describeRestart(item, cluster) }
+  if (verb === 'rollback') return { steps: describeRollback(item, cluster) }
   if (item.kind === 'node') {
-    return verb === 'drain'
-      ? [
-          `${item.name} stops advertising its service, then stops its children.`,
-          ...describeDowntime(item, cluster),
-        ]
-      : [`${item.name} starts its children, and receives connections once all are running.`]
+    const steps =
+      verb === 'drain'
+        ? [
+            `${item.name} stops advertising its service, then stops its children.`,
+            ...describeDowntime(item, cluster),
+          ]
+        : [`${item.name} starts its children, and receives connections once all are running.`]
+    return { steps }
   }
   if (verb === 'undrain')
-    return [`${item.name} takes new replicas again. To move others back: serfnode rebalance`]
+    return {
+      steps: [`${item.name} takes new replicas again.`],
+      advice: [{ text: 'To move others back', command: 'serfnode rebalance' }],
+    }
   const fetchPlacement = (query: Record<string, string>) =>
     connectMember(cluster.link(), { target: hostToQuery(cluster.data), signal }).get(
       '/v1/hosts',

@@ -1,6 +1,6 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { ActionPreview, ActionVerb, DashboardAction, DashboardItem } from '../protocol.ts'
-import { LossWarnings } from './command-text.tsx'
+import { Steps } from './command-text.tsx'
 import { postJson, usePolling } from './requests.ts'
 
 const VERB_LABELS: Record<ActionVerb, string> = {
@@ -77,12 +77,10 @@ const ConfirmDialog = ({
         {!preview && <p class="quiet">Loading the preview</p>}
         <ul>
           {preview?.steps.map((step) => (
-            <li key={step}>
-              {step}
-              <LossWarnings text={step} />
-            </li>
+            <li key={step}>{step}</li>
           ))}
         </ul>
+        <Steps steps={preview?.advice} />
         {preview?.refusal && <p class="card warn">{preview.refusal}</p>}
       </div>
       <div class="row">

@@ -1,16 +1,14 @@
 import { createContext } from 'preact'
 import { useContext, useRef, useState } from 'preact/hooks'
-import type { NextStep } from '../../lib/steps.ts'
-import { isPlainCommand, splitCommands } from '../commands.ts'
+import { aimCommand, formatSteps, type NextStep } from '../../lib/steps.ts'
+import { describeLoss, isPlainCommand } from '../commands.ts'
 import { formatTime, StatusIcon } from './components.tsx'
 
 const FEEDBACK_MS = 2_000
 
 export const CommandPrefix = createContext('serfnode')
 
-const Command = ({ command }: { command: string }) => {
-  const prefix = useContext(CommandPrefix)
-  const text = command.replace(/^serfnode\b/, () => prefix)
+const Command = ({ text }: { text: string }) => {
   const [label, setLabel] = useState('Copy')
   const code = useRef<HTMLElement>(null)
   const copy = async (): Promise<void> => {
@@ -34,43 +32,39 @@ const Command = ({ command }: { command: string }) => {
   )
 }
 
-/** A warning for each command in `text` that loses data. */
-export const LossWarnings = ({ text }: { text: string }) => (
-  <>
-    {[...new Set(splitCommands(text).flatMap(({ loss }) => loss ?? []))].map((loss) => (
-      <strong key={loss} class="loss">
-        {loss}
-      </strong>
-    ))}
-  </>
-)
+/** One step, with a command that can be copied and with what it gives up. */
+const Step = ({ step }: { step: NextStep }) => {
+  const { text, command, warning = command && describeLoss(command) } = step
+  const aimed = aimCommand(step, useContext(CommandPrefix))
+  return (
+    <>
+      <p>
+        {text}
+        {command && ':'}
+      </p>
+      {aimed && (isPlainCommand(step.command ?? '') ? <Command text={aimed} /> : <p>{aimed}</p>)}
+      {warning && (
+        <strong class="loss">
+          <StatusIcon level="warn" />
+          {warning.replace(/\d{4}-\d\d-\d\dT[\d:]+Z/g, formatTime)}
+        </strong>
+      )}
+    </>
+  )
+}
 
-/** Text whose commands can be copied. */
-export const CommandText = ({ text = '' }: { text: string | undefined }) => (
-  <>
-    {splitCommands(text).map((segment) =>
-      segment.isCommand ? <Command command={segment.text} /> : segment.text,
-    )}
-    <LossWarnings text={text} />
-  </>
-)
+export const Steps = ({ steps = [] }: { steps: readonly NextStep[] | undefined }) =>
+  steps.length > 0 && (
+    <ul class="steps" aria-label="To do">
+      {steps.map((step) => (
+        <li key={step.command ?? step.text}>
+          <Step step={step} />
+        </li>
+      ))}
+    </ul>
+  )
 
-export const Steps = ({ steps }: { steps: readonly NextStep[] }) => (
-  <ul class="steps" aria-label="To do">
-    {steps.map(({ text, command, warning }) => (
-      <li key={text}>
-        <p>
-          <CommandText text={text} />
-          {command && ':'}
-        </p>
-        {command && (isPlainCommand(command) ? <Command command={command} /> : <p>{command}</p>)}
-        {warning && (
-          <strong class="loss">
-            <StatusIcon level="warn" />
-            {warning.replace(/\d{4}-\d\d-\d\dT[\d:]+Z/g, formatTime)}
-          </strong>
-        )}
-      </li>
-    ))}
-  </ul>
+/** The advice of a past moment may no longer be right, so it is not offered for copying. */
+export const PastSteps = ({ steps }: { steps: readonly NextStep[] }) => (
+  <>; {formatSteps(steps, useContext(CommandPrefix))}</>
 )

@@ -3,7 +3,7 @@ import { useRef, useState } from 'preact/hooks'
 import { isProblem } from '../../history/timeline.ts'
 import type { DashboardItem, ItemDetails, PortLink } from '../protocol.ts'
 import { Actions } from './actions.tsx'
-import { CommandText } from './command-text.tsx'
+import { Steps } from './command-text.tsx'
 import { Chip, formatRestarts, Gauges, Section, StatusIcon, useShowMore } from './components.tsx'
 import { hasPreviousLogs, Log } from './log.tsx'
 import { Autoscaling, JobRuns, StandbyAge } from './policies.tsx'
@@ -47,10 +47,7 @@ const Parts = ({ parent, parts }: { parent: DashboardItem; parts: readonly Dashb
           <li key={part.id}>
             <Chip item={part} /> {part.state}
             {parent.names && part.where && ` · ${part.where}`}
-            {parent.names && formatRestarts(part)}{' '}
-            <span class="quiet">
-              <CommandText text={part.reason} />
-            </span>
+            {parent.names && formatRestarts(part)} <span class="quiet">{part.reason}</span>
           </li>
         ))}
       </ul>
@@ -148,7 +145,7 @@ export const ItemPage = ({
                 {facts.map(([label, text]) => (
                   <Fragment key={label}>
                     <dt>{label}</dt>
-                    <dd>{label === 'Labels' ? text : <CommandText text={text} />}</dd>
+                    <dd>{text}</dd>
                   </Fragment>
                 ))}
                 {ports.size > 0 && (
@@ -162,6 +159,7 @@ export const ItemPage = ({
                   </>
                 )}
               </dl>
+              <Steps steps={item.factSteps} />
             </Section>
           )}
           <Releases releases={releases} />

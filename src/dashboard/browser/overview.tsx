@@ -100,7 +100,7 @@ const Groups = ({ items, filter }: { items: ItemMap; filter: string }) => {
 }
 
 export const Overview = ({
-  dashboard: { items, moments, alerts, risks },
+  dashboard: { items, moments, alerts, risks, prefixAfterLoss },
 }: {
   dashboard: DashboardState
 }) => {
@@ -123,7 +123,7 @@ export const Overview = ({
       </div>
       <div>
         {alerts && <Alerts {...alerts} />}
-        {risks && <Risks {...risks} />}
+        {risks && <Risks {...risks} afterLoss={prefixAfterLoss} />}
         <Releases releases={releases} />
         <Timeline title="Recent changes" entries={moments} items={items} />
       </div>

@@ -6,7 +6,6 @@ import type {
   DashboardItem,
   DashboardRun,
 } from '../protocol.ts'
-import { CommandText } from './command-text.tsx'
 import { Fact, formatDuration, formatTime, Section, StatusIcon, TimeAgo } from './components.tsx'
 
 type Job = NonNullable<DashboardItem['job']>
@@ -62,9 +61,7 @@ export const JobRuns = ({ job }: { job: Job }) => (
           <li key={run.id + run.host}>
             <StatusIcon level={runLevel(run)} />
             <time dateTime={run.started}>{formatTime(run.started)}</time> {describeRun(run)}
-            <p class="quiet">
-              <CommandText text={run.reason} />
-            </p>
+            <p class="quiet">{run.reason}</p>
             {run.output && run.output.length > 0 && (
               <details open={index === 0}>
                 <summary>Output</summary>

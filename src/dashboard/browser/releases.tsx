@@ -1,7 +1,7 @@
 import type { StatusLevel } from '../../history/timeline.ts'
 import { formatCommit, releaseName } from '../../views/text/release-id.ts'
 import { byTime, type DashboardRelease } from '../protocol.ts'
-import { CommandText } from './command-text.tsx'
+import { Steps } from './command-text.tsx'
 import { formatTime, itemHref, Section, StatusIcon, useShowMore } from './components.tsx'
 import type { ItemMap } from './state.ts'
 
@@ -56,7 +56,8 @@ export const Releases = ({ releases }: { releases: readonly DashboardRelease[] }
               {releaseName(release, releases)}: {outcome.replace('-', ' ')}
               {is_current && ', current'}
               <p class="quiet">{describeRelease(release)}</p>
-              <CommandText text={reason} />
+              {reason}
+              <Steps steps={release.steps} />
             </li>
           )
         })}

@@ -1,6 +1,6 @@
 import { isProblem, type StatusLevel } from '../../history/timeline.ts'
 import type { DashboardItem, DashboardProblem } from '../protocol.ts'
-import { CommandText, Steps } from './command-text.tsx'
+import { Steps } from './command-text.tsx'
 import { Chip, itemHref, pluralize, StatusIcon, TimeAgo, useShowMore } from './components.tsx'
 import { type DashboardState, displayKind, getItems, type ItemMap } from './state.ts'
 
@@ -67,7 +67,7 @@ export const summarize = ({
 
 /** The next steps, then the reason for an item's state, its start and its impact. */
 export const StatusDetails = ({
-  item: { reason, since, affects, steps = [], symptoms = [], lacksDependency },
+  item: { reason, since, affects, steps, symptoms = [], lacksDependency },
   items,
 }: {
   item: Omit<DashboardProblem, 'title'> & Pick<DashboardItem, 'lacksDependency'>
@@ -77,7 +77,7 @@ export const StatusDetails = ({
   const [reasons, moreReasons] = useShowMore(reason ? [reason, ...symptoms] : symptoms, 3)
   return (
     <div class="status">
-      {steps.length > 0 && <Steps steps={steps} />}
+      <Steps steps={steps} />
       <dl>
         {reasons.length > 0 && (
           <>
@@ -85,7 +85,7 @@ export const StatusDetails = ({
             <dd>
               {reasons.map((text) => (
                 <p key={text} class="reason">
-                  <CommandText text={text} />
+                  {text}
                 </p>
               ))}
               {moreReasons}

@@ -1,5 +1,5 @@
 import type { TimelineEntry } from '../../history/timeline.ts'
-import { LossWarnings } from './command-text.tsx'
+import { PastSteps } from './command-text.tsx'
 import { formatTime, itemHref, Section, StatusIcon, useShowMore } from './components.tsx'
 import type { ItemMap } from './state.ts'
 
@@ -18,7 +18,7 @@ export const Timeline = ({
     <Section title={title}>
       {visible.length === 0 && <p class="quiet">No changes yet.</p>}
       <ol class="timeline">
-        {visible.map(({ time, level, text, about }) => {
+        {visible.map(({ time, level, text, steps, about }) => {
           const id = about.find((subject) => items.has(subject))
           return (
             <li key={time + text}>
@@ -26,7 +26,7 @@ export const Timeline = ({
               <StatusIcon level={level} />
               <span>
                 {id ? <a href={itemHref(id)}>{text}</a> : text}
-                <LossWarnings text={text} />
+                {steps && <PastSteps steps={steps} />}
               </span>
             </li>
           )

@@ -21,8 +21,8 @@ const BATCH_INTERVAL_MS = 200
 const MAX_LINE_LENGTH = 2_000
 const MAX_MERGED_REPLICAS = 10
 
-const LIMIT_NOTE = `Only ${MAX_MERGED_REPLICAS} replicas are shown here. serfnode logs shows all of them.`
-const FLOOD_NOTE = `More than ${MAX_LINES_PER_SECOND} lines a second: some are left out here. serfnode logs shows all of them.`
+const LIMIT_NOTE = `Only ${MAX_MERGED_REPLICAS} replicas are shown here. The command logs shows all of them.`
+const FLOOD_NOTE = `More than ${MAX_LINES_PER_SECOND} lines a second: some are left out here. The command logs shows all of them.`
 
 /** The agent logs JSON, which is reformatted with the message first. A node's other programs log text. */
 const formatNodeLine = (line: string): string => {

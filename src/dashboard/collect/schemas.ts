@@ -90,7 +90,7 @@ const partition = pickLoosely(PartitionSchema, ['isolated'], {
 
 const NodeResponseSchema = pickLoosely(
   NodeSchema,
-  ['id', 'name', 'cluster', 'version', 'phase', 'serf_ip', 'warnings', 'needs'],
+  ['id', 'name', 'cluster', 'version', 'phase', 'serf_ip', 'warnings', 'steps', 'needs'],
   { index, children: v.array(taskStatus), partition: v.optional(partition) },
 )
 
@@ -132,6 +132,7 @@ const HostsResponseSchema = watchable({
         'only',
         'why',
         'stuck',
+        'steps',
         'unfit',
         'image',
         'release',
@@ -187,7 +188,7 @@ const ProjectsResponseSchema = watchable({
 
 const TimelineResponseSchema = watchable({
   moments: v.array(
-    pickLoosely(TimelineSchema.entries.moments.item, ['text', 'about'], {
+    pickLoosely(TimelineSchema.entries.moments.item, ['text', 'about', 'steps'], {
       time,
       level: v.picklist(STATUS_LEVELS),
     }),

@@ -1,9 +1,11 @@
+import type { NextStep } from '../../lib/steps.ts'
 import {
   describeHandover,
   describeMove,
   findBestCopy,
   findTakeoverObstacle,
   isUnderWay,
+  listStandbySteps,
   nameOfHost,
 } from '../../views/diagnosis/custody-notes.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
@@ -18,10 +20,14 @@ export const findStandby = (
   return copy && { host: nameOfHost(placement, to), taken: copy.taken }
 }
 
+const uses =
+  (serviceKey: string) =>
+  ({ services }: { services: readonly string[] }): boolean =>
+    services.includes(serviceKey)
+
 export const custodyFacts = (placement: PlacementView, serviceKey: string) => {
   const { moves = [], standbys = [], handovers = [] } = placement.custody ?? {}
-  const isOwn = ({ services }: { services: readonly string[] }): boolean =>
-    services.includes(serviceKey)
+  const isOwn = uses(serviceKey)
   const standby = findBestCopy(placement, serviceKey)
   return {
     Data: joinReasons([
@@ -33,4 +39,14 @@ export const custodyFacts = (placement: PlacementView, serviceKey: string) => {
     'No new copy': standbys.findLast(isOwn)?.error,
     'No takeover': standby && findTakeoverObstacle(standby, placement),
   }
+}
+
+/** What to do about those facts. */
+export const listCustodySteps = (placement: PlacementView, serviceKey: string): NextStep[] => {
+  const { standbys = [], handovers = [] } = placement.custody ?? {}
+  const standby = standbys.findLast(uses(serviceKey))
+  return [
+    ...handovers.filter(uses(serviceKey)).flatMap(({ steps }) => steps ?? []),
+    ...(standby ? listStandbySteps(standby, placement) : []),
+  ]
 }

@@ -117,7 +117,10 @@ export const undiagnosedWarning = (
   const diagnosed = host.warnings.filter((text) => details.some((detail) => detail.includes(text)))
   const warnings = [...host.warnings, ...(status?.warnings ?? [])]
   return warningStatus(
-    warnings.filter((text) => !diagnosed.some((known) => text.includes(known))),
+    {
+      warnings: warnings.filter((text) => !diagnosed.some((known) => text.includes(known))),
+      steps: status?.steps,
+    },
     data,
   )
 }

@@ -5,6 +5,7 @@ import { UNREACHABLE } from '../../cluster/catalog/display-state.ts'
 import { missingKind } from '../../cluster/catalog/missing-dependency.ts'
 import { isProblem, type StatusLevel } from '../../history/timeline.ts'
 import { joinHostPort } from '../../lib/net.ts'
+import type { NextStep, Warnings } from '../../lib/steps.ts'
 import { mayHaveLog } from '../../spec/task/reason-code.ts'
 import { CRASH_LOOP, taskState, UNKNOWN } from '../../spec/task/task-state.ts'
 import { listOverloads } from '../../views/text/machines.ts'
@@ -51,8 +52,8 @@ export const causedBy = ({ name, state, reason, since, steps }: DashboardItem) =
   steps,
 })
 
-export const toSteps = (advice: string | undefined): ItemStatus['steps'] =>
-  advice ? [{ text: advice }] : undefined
+export const toSteps = (advice: string | NextStep | undefined): ItemStatus['steps'] =>
+  advice ? [typeof advice === 'string' ? { text: advice } : advice] : undefined
 
 const STATE_VERBS = new Map([
   ['failed', 'has'],
@@ -82,9 +83,9 @@ const UNSTARTED_ADVICE = new Map([
 ])
 
 /** For a child that waits for something in its `needs`, which may never come by itself. */
-const NEEDS_ADVICE: readonly [kind: string, advice: string][] = [
+const NEEDS_ADVICE: readonly [kind: string, advice: string | NextStep][] = [
   ['role', 'Start a node with that role, or check the one that has it.'],
-  ['service', 'Check that service with serfnode ps.'],
+  ['service', { text: 'Check that service with', command: 'serfnode ps' }],
 ]
 
 /** The status of a child or a replica. `state` is its diagnosis. */
@@ -152,8 +153,11 @@ export const memberProblem = (member: Member, data: ClusterData): ItemStatus | u
   const { partition } = nodes.get(self)?.status ?? {}
   const { state, since } = partition?.missing.find(({ id }) => id === member.id) ?? {}
   if (member.id === self && partition?.isolated) {
-    const advice =
-      'Check its network. The other nodes may be fine: run serfnode open on one of them.'
+    const advice = {
+      text: 'Check its network. The other nodes may be fine, so run on one of them',
+      command: 'serfnode open',
+      is_local: true,
+    }
     const failedMembers = data.members.filter(({ status }) => status === 'failed')
     return {
       ...UNREACHABLE_STATUS,
@@ -209,7 +213,7 @@ export const memberProblem = (member: Member, data: ClusterData): ItemStatus | u
 
 /** Leaves out notices, which are in the timeline, and warnings about members that are shown as unreachable. */
 export const warningStatus = (
-  warnings: readonly string[],
+  { warnings, steps }: Warnings,
   { hosts, members }: ClusterData,
 ): ItemStatus | undefined => {
   const isShownElsewhere = (text: string): boolean =>
@@ -218,5 +222,7 @@ export const warningStatus = (
       (member) => !isAlive(member) && text.startsWith(`${joinHostPort(member.addr, member.port)} `),
     )
   const reason = joinReasons(warnings.filter((text) => !isShownElsewhere(text)))
-  return reason ? { level: 'warn', state: 'has a warning', reason } : undefined
+  return reason
+    ? { level: 'warn', state: 'has a warning', reason, ...(steps && { steps }) }
+    : undefined
 }

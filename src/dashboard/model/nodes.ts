@@ -175,7 +175,7 @@ const nodeStatus = (
   data: ClusterData,
   children: readonly DashboardItem[],
 ): ItemStatus => {
-  const { phase = 'up', warnings = [] } = data.nodes.get(member.id)?.status ?? {}
+  const { phase = 'up', warnings = [], steps } = data.nodes.get(member.id)?.status ?? {}
   if (member.status === 'leaving') {
     return { level: 'busy', state: `is ${memberDisplayState(member.status)}` }
   }
@@ -187,7 +187,7 @@ const nodeStatus = (
   }
   if (children.some(({ level }) => level === 'busy')) return { level: 'busy', state: 'is starting' }
   const since = new Date(startTimeMs(member)).toJSON() ?? undefined
-  return warningStatus(warnings, data) ?? { level: 'ok', state: 'is up', since }
+  return warningStatus({ warnings, steps }, data) ?? { level: 'ok', state: 'is up', since }
 }
 
 /** One item for each role that a node has or needs. `itemIds` maps member ids to item ids. */

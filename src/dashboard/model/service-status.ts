@@ -34,8 +34,10 @@ export const serviceStatus = (
 const scheduleStatus = ({ service, replicas, job }: ServiceSubject): ItemStatus => {
   if (service.wanted === 0) return { level: 'off', state: 'is suspended' }
   const isRunning = replicas.some(({ run }) => run?.state === 'running')
-  if (isRunning) return { level: 'ok', state: 'is running', reason: job?.obstacle }
-  if (job?.obstacle) return { level: 'busy', state: 'is due', reason: job.obstacle }
+  if (isRunning)
+    return { level: 'ok', state: 'is running', reason: job?.obstacle, steps: job?.steps }
+  if (job?.obstacle)
+    return { level: 'busy', state: 'is due', reason: job.obstacle, steps: job.steps }
   return { level: 'ok', state: 'is scheduled' }
 }
 
@@ -47,7 +49,9 @@ const undiagnosedStatus = ({ service, replicas, parts }: ServiceSubject): ItemSt
   const failing = oldestProblem(parts)
   if (failing || state === 'failed') {
     return {
-      ...(failing ? causedBy(failing) : { reason: trouble?.reason, since: parts[0]?.since }),
+      ...(failing
+        ? causedBy(failing)
+        : { reason: trouble?.reason, steps: trouble?.steps, since: parts[0]?.since }),
       level: 'warn',
       state: state === 'stopped' && ready === 0 ? 'is stopped' : readiness,
       isUnavailable: ready === 0 && !run,

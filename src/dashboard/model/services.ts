@@ -16,7 +16,7 @@ import { formatRelease, releaseId } from '../../views/text/release-id.ts'
 import { replicaName } from '../../views/text/replica-labels.ts'
 import { machineAddress } from '../cluster-data.ts'
 import type { DashboardItem, PortLink } from '../protocol.ts'
-import { custodyFacts, findStandby } from './custody.ts'
+import { custodyFacts, findStandby, listCustodySteps } from './custody.ts'
 import type { ModelContext } from './faults.ts'
 import {
   containerFacts,
@@ -120,7 +120,7 @@ const replicaStatus = (
   { state, host, status }: ReplicaDiagnosis,
   { problemStarts, faults, data }: ModelContext,
 ): ItemStatus => {
-  const { stuck } = replica
+  const { stuck, steps } = replica
   const since = problemStarts.get(replicaId(replica))
   if (host && state === UNKNOWN && !status) {
     return {
@@ -129,10 +129,10 @@ const replicaStatus = (
         stuck ?? `its host ${statePhrase(hostState({ hosts: [], members: data.members }, host))}`,
       state: statePhrase(state),
       since: problemStarts.get(`host/${host.id}`) ?? since,
-      steps: faults.get(`host/${host.id}`)?.[0]?.steps,
+      steps: faults.get(`host/${host.id}`)?.[0]?.steps ?? steps,
     }
   }
-  if (status) return containerItemStatus(status, since, state)
+  if (status) return { ...containerItemStatus(status, since, state), ...(steps && { steps }) }
   if (state === 'running') return { level: 'ok', state: statePhrase(state) }
   if (!stuck) return { level: 'busy', state: statePhrase(state) }
   return {
@@ -140,7 +140,7 @@ const replicaStatus = (
     state: statePhrase(state),
     reason: stuck,
     since,
-    steps: toSteps('Add or undrain a host that fits, or change the Compose file.'),
+    steps: steps ?? toSteps('Add or undrain a host that fits, or change the Compose file.'),
   }
 }
 
@@ -181,6 +181,7 @@ const serviceItem = (
       'Rollback to': !schedule && previous && formatVersion(previous),
       ...(hosts && custodyFacts(hosts, name)),
     }),
+    factSteps: hosts && listCustodySteps(hosts, name),
     previous: previous?.version,
     verbs: [
       'restart',

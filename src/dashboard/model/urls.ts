@@ -2,7 +2,11 @@ import type { StatusLevel } from '../../history/timeline.ts'
 import type { IngressView, UrlView } from '../../views/ingress-view.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import { formatList } from '../../views/text/format.ts'
-import { formatCertificate, formatUrlNote } from '../../views/text/url-texts.ts'
+import {
+  describeOrderFailure,
+  formatCertificate,
+  formatUrlNote,
+} from '../../views/text/url-texts.ts'
 import type { DashboardUrl } from '../protocol.ts'
 
 const MAX_HOSTS = 5
@@ -22,7 +26,7 @@ const toDashboardUrl = (view: UrlView): DashboardUrl => {
   const details = [
     hosts.length > 0 ? `served by ${formatList(hosts, MAX_HOSTS)}` : 'no host has confirmed it',
     certificate && formatCertificate(certificate),
-    formatUrlNote(view),
+    formatUrlNote(view, describeOrderFailure),
   ]
   return {
     url,

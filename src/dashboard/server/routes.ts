@@ -19,6 +19,7 @@ export type DashboardRoutesOptions = {
   cluster: ClusterMonitor
   mayControl: boolean
   commandPrefix?: string
+  prefixAfterLoss?: string | undefined
   /** Called with a description of each action that a user starts, such as `restart shop/web`. */
   onAction(text: string): void
   signal: AbortSignal
@@ -42,9 +43,6 @@ const ActionBodySchema = v.strictObject({
   version: v.optional(ShortStringSchema),
 })
 
-const READ_ONLY_MESSAGE =
-  'This dashboard is read-only. To make changes, run: serfnode open --control'
-
 const stream = (values: AsyncIterable<unknown>): RouteResponse => {
   const lines = async function* () {
     for await (const value of values) yield `${JSON.stringify(value)}\n`
@@ -56,10 +54,13 @@ const stream = (values: AsyncIterable<unknown>): RouteResponse => {
 export const createDashboardRoutes = ({
   cluster,
   mayControl,
-  commandPrefix,
+  commandPrefix = 'serfnode',
+  prefixAfterLoss,
   onAction,
   signal,
 }: DashboardRoutesOptions): ReadonlyMap<string, DashboardRoute> => {
+  const readOnlyMessage = `This dashboard is read-only. To make changes, run: ${commandPrefix} open --control`
+
   const parseAction = (body: unknown): DashboardAction => {
     const fields = parseBody(ActionBodySchema, body)
     const { id, name, verbs } = cluster.item(fields.id)
@@ -72,7 +73,8 @@ export const createDashboardRoutes = ({
   }
 
   const routes: Record<string, DashboardRoute> = {
-    '/news': (_, closed) => stream(streamUpdates(cluster, { mayControl, commandPrefix }, closed)),
+    '/news': (_, closed) =>
+      stream(streamUpdates(cluster, { mayControl, commandPrefix, prefixAfterLoss }, closed)),
     '/details': async (body, closed) =>
       json(await fetchDetails(cluster, parseBody(ItemBodySchema, body).id, closed)),
     '/log': (body, closed) => {
@@ -83,17 +85,21 @@ export const createDashboardRoutes = ({
       json(await fetchPreviousLogs(cluster, parseBody(PreviousLogsBodySchema, body), closed)),
     '/preview': async (body, closed) => {
       const action = parseAction(body)
-      const steps = await previewAction(action, cluster, closed)
+      const { steps, advice = [] } = await previewAction(action, cluster, closed)
       const refusal = mayControl
         ? await checkControlAccess(cluster.item(action.id), cluster, closed).then(
             () => undefined,
-            explainError,
+            (error) => explainError(error, commandPrefix),
           )
-        : READ_ONLY_MESSAGE
-      return json({ steps: steps.map(shortenIds), refusal } satisfies ActionPreview)
+        : readOnlyMessage
+      return json({
+        steps: steps.map(shortenIds),
+        ...(advice.length > 0 && { advice }),
+        refusal,
+      } satisfies ActionPreview)
     },
     '/act': async (body) => {
-      if (!mayControl) throw new HttpError('forbidden', READ_ONLY_MESSAGE)
+      if (!mayControl) throw new HttpError('forbidden', readOnlyMessage)
       const action = parseAction(body)
       const { kind, name } = cluster.item(action.id)
       onAction(

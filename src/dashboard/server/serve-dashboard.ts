@@ -99,7 +99,7 @@ export const serveDashboard = async (options: DashboardOptions): Promise<{ invit
     const closed = childController(signal)
     response.on('close', () => closed.abort())
     const result = await handle(request, closed.signal).catch((error: unknown) => ({
-      ...json({ detail: explainError(error) }),
+      ...json({ detail: explainError(error, options.commandPrefix) }),
       status: toProblem(error).status,
     }))
     await sendResponse(

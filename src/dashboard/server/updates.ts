@@ -7,7 +7,10 @@ import { type DashboardUpdate, HEARTBEAT_MS } from '../protocol.ts'
 /** Yields the changes for one browser, no faster than it reads them. Null means that nothing is known yet. */
 export async function* streamUpdates(
   cluster: ClusterMonitor,
-  { mayControl, commandPrefix }: Pick<DashboardUpdate, 'mayControl' | 'commandPrefix'>,
+  {
+    mayControl,
+    ...prefixes
+  }: Pick<DashboardUpdate, 'mayControl' | 'commandPrefix' | 'prefixAfterLoss'>,
   signal: AbortSignal,
 ): AsyncGenerator<DashboardUpdate | null> {
   const wake = createWaker()
@@ -23,7 +26,7 @@ export async function* streamUpdates(
     yield {
       ...rest,
       mayControl,
-      commandPrefix,
+      ...prefixes,
       lost,
       items: [...items.values()].filter(
         (item) => !isDeepStrictEqual(item, sent?.items.get(item.id)),

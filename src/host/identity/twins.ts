@@ -3,6 +3,7 @@
 
 import type { Member } from '../../cluster/catalog/member.ts'
 import { STATE_TABLE } from '../../cluster/catalog/tags.ts'
+import { formatAdvice, formatStep } from '../../lib/steps.ts'
 
 /** Of twins, the one with the highest rank is the host. Absent for 0. */
 export const RANK_TAG = 'work_rank'
@@ -70,7 +71,11 @@ export const describeTwins = (
 ): string[] =>
   listOtherMachines(self, membership).flatMap((member) => {
     const subject = `the machine at ${member.addr} has a copy of this host's identity`
-    const wayOut = 'to make it a host of its own, run there: serfnode host reset'
+    const wayOut = formatStep({
+      text: 'to make it a host of its own, run there',
+      command: 'serfnode host reset',
+      is_local: true,
+    })
     if (member.tags[CLONE_TAG] === hostId) return `${subject}, and runs nothing; ${wayOut}`
     if (member.tags[STATE_TABLE] !== hostId || !isPresent(member, membership)) return []
     return `${subject}, and still acts as this host; stop its node, or upgrade Serfnode there`
@@ -78,4 +83,14 @@ export const describeTwins = (
 
 /** What a clone reports. `original` is the address of the host, if that is a member now. */
 export const describeClone = (original: string | undefined): string =>
-  `this machine has a copy of the identity of ${original ? `the host at ${original}` : 'another host'}, as after cloning a disk or restoring a snapshot, and runs nothing; to make it a host of its own: serfnode host reset; if the other machine is gone for good: serfnode host takeover`
+  formatAdvice({
+    text: `this machine has a copy of the identity of ${original ? `the host at ${original}` : 'another host'}, as after cloning a disk or restoring a snapshot, and runs nothing`,
+    steps: [
+      { text: 'to make it a host of its own', command: 'serfnode host reset', is_local: true },
+      {
+        text: 'if the other machine is gone for good',
+        command: 'serfnode host takeover',
+        is_local: true,
+      },
+    ],
+  })

@@ -30,7 +30,7 @@ export const planProxyInput = (
       hiddenRanges: listHiddenRanges(view),
     },
     ...(unreached.length > 0 && {
-      problem: `it has no address for ${unreached.slice(0, 3).join(', ')}; see the network problems of this host in: serfnode status`,
+      problem: `it has no address for ${unreached.slice(0, 3).join(', ')}; see the warnings of this host about its networks`,
     }),
   }
 }

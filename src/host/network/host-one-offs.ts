@@ -110,10 +110,11 @@ export const createHostOneOffs = (options: HostOneOffsOptions) => {
       if ('addresses' in readiness) return readiness.addresses
       const { waitsFor, problem } = readiness
       if (now() - start < (problem ? PROBLEM_GRACE_MS : READY_TIMEOUT_MS)) continue
-      const reason = problem ?? `it has waited in vain for ${waitsFor}; see serfnode status`
+      const reason = problem ?? `it has waited in vain for ${waitsFor}`
       throw new SchedulerError(
         'conflict',
         `cannot run ${request.project}/${request.service}: ${reason}`,
+        { steps: problem ? [] : [{ text: 'see', command: 'serfnode doctor' }] },
       )
     }
   }

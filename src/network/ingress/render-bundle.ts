@@ -25,7 +25,7 @@ export const listRefused = ({ routes, certificates }: ProxyInput): string[] => [
     .map((route) => {
       const subject = `a route of ${routeNames(route)[0] ?? 'an unknown name'}`
       return route.unknown
-        ? `${subject} answers 503, because this host's Serfnode is too old for its ${route.unknown}; run: serfnode upgrade`
+        ? `${subject} answers 503, because this host's Serfnode is too old for its ${route.unknown}; upgrade this host`
         : `${subject} is invalid`
     }),
   ...renderCertificates(certificates).refused.map(

@@ -7,6 +7,7 @@ import { wakeOnDockerEvent } from '../../drivers/docker/wake-on-event.ts'
 import { createWaker } from '../../lib/async.ts'
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
+import { formatStep } from '../../lib/steps.ts'
 import { backoffMs } from '../../lib/time.ts'
 import { createApplySession } from './apply-session.ts'
 import { type ConnectRouterDocker, connectRouter } from './connect-router.ts'
@@ -133,5 +134,7 @@ export const openRouter = (options: RouterOptions): Router => {
 
 const startOf = ({ Id, State }: ContainerInspect): string => `${Id} ${State.StartedAt}`
 
+const RUN_DOCTOR = { text: 'if this lasts, run there', command: 'serfnode doctor', is_local: true }
+
 const describeProblem = (reason: string): string =>
-  `Compose networks may not work on this host: ${reason}; the host keeps trying; if this lasts, run: serfnode doctor`
+  `Compose networks may not work on this host: ${reason}; the host keeps trying; ${formatStep(RUN_DOCTOR)}`

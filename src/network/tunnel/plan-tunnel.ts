@@ -1,4 +1,5 @@
 import { joinHostPort } from '../../lib/net.ts'
+import { formatStep } from '../../lib/steps.ts'
 import type { TunnelConfig, TunnelPeer } from '../router/router-config.ts'
 import { ROUTER_NAME } from '../router/router-container.ts'
 import type { TopologyPeer, TunnelIdentity } from '../topology/topology.ts'
@@ -82,7 +83,7 @@ const describeBlocked = (
   // Both nodes take part in a probe.
   const load = overloaded ? `${overloaded} is overloaded, which can cause this; otherwise ` : ''
   const advice = `${load}open ${port}/udp on ${name} (${address}) for this host`
-  const look = `run on ${name}: serfnode status`
+  const look = formatStep({ text: `run on ${name}`, command: 'serfnode status', is_local: true })
   const texts = {
     udp: `UDP does not reach ${name}, so traffic ${slower}; ${advice}`,
     'udp-and-tcp': `neither UDP nor TCP reaches port ${port} of ${name}, so its services may be unreachable; ${advice}`,

@@ -42,12 +42,16 @@ export const applyHostSettings = async (
 }
 
 /** When a setting that no host applies now takes effect. Undefined for the others. */
-export const findLaterEffect = (name: string, { ingress }: SettingsView): string | undefined => {
+export const findLaterEffect = (
+  name: string,
+  { ingress }: SettingsView,
+  prefix = 'serfnode',
+): string | undefined => {
   if (name === MISSING_VARIABLES) return 'the next up through a host that is up to date'
   if (!isIngressSetting(name)) return undefined
   if (!ingress) return 'the first route'
   if (name === 'acme_directory')
-    return 'new orders for all names, local ones too; follow them with: serfnode ingress'
+    return `new orders for all names, local ones too; follow them with: ${prefix} ingress`
   return name.startsWith('acme_') ? 'the next order of a certificate' : undefined
 }
 
@@ -66,7 +70,13 @@ export const selectStatuses = (
   return [...new Set(statuses.map(({ name }) => name))].map((name) => {
     const own = statuses.filter((status) => status.name === name)
     const state = own.find((status) => status.state !== 'applied')?.state ?? 'applied'
-    return { name, state, problems: own.flatMap(({ problems }) => problems) }
+    const steps = own.flatMap((status) => status.steps ?? [])
+    return {
+      name,
+      state,
+      problems: own.flatMap(({ problems }) => problems),
+      ...(steps.length > 0 && { steps }),
+    }
   })
 }
 

@@ -5,12 +5,12 @@ import { describeUnreachable, isHostReachable } from '../../connect/engine/host-
 import { CommandError } from '../../lib/command-error.ts'
 import { joinHostPort } from '../../lib/net.ts'
 import { serviceKeyOf } from '../../lib/replica-key.ts'
+import { formatReason } from '../../lib/steps.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { type Screen, warn } from '../../lib/terminal/screen.ts'
 import { codeOf, hasCode, mayHaveLog, type ReasonCode } from '../../spec/task/reason-code.ts'
 import type { HostView } from '../../views/placement-view.ts'
 import type { ServiceView } from '../../views/service-view.ts'
-import { formatReason } from '../../views/text/replica-labels.ts'
 import { formatChildReason } from '../../views/text/task-reason.ts'
 import type { OperationContext } from '../context.ts'
 import { readFailureLogs } from '../logs/failure-logs.ts'
@@ -117,7 +117,11 @@ const isOptional = (name: string, services: readonly ServiceView[]): boolean => 
   )
 }
 
-export const warnOfDependencies = (services: readonly ServiceView[], err: Screen): void => {
+export const warnOfDependencies = (
+  services: readonly ServiceView[],
+  err: Screen,
+  prefix?: string,
+): void => {
   for (const { name, skips = [], unchecked = [] } of services) {
     for (const other of unchecked) {
       const problem = `${name} waits for ${other} to be healthy, but ${other} has finished or has no health check`
@@ -126,8 +130,8 @@ export const warnOfDependencies = (services: readonly ServiceView[], err: Screen
         printable(`${problem}; Compose refuses that: add a healthcheck, or use service_started`),
       )
     }
-    for (const { reason } of skips) {
-      warn(err, printable(`${name} does not wait for a dependency: ${reason}`))
+    for (const skip of skips) {
+      warn(err, printable(`${name} does not wait for a dependency: ${formatReason(skip, prefix)}`))
     }
   }
 }
@@ -151,12 +155,16 @@ export const warnOfMisplacement = (
 }
 
 /** Such a service is ready between its crashes, which is enough for `up`, as it is for Compose. */
-export const warnOfCrashLoops = (services: readonly ServiceView[], err: Screen): void => {
+export const warnOfCrashLoops = (
+  services: readonly ServiceView[],
+  err: Screen,
+  prefix = 'serfnode',
+): void => {
   for (const { name, state, replicas } of services) {
     const looping = state === 'ready' && replicas.find(({ crash_loop }) => crash_loop)
     if (!looping) continue
     const reason = formatChildReason(looping, Date.now())
-    warn(err, printable(`${name} is in a crash loop: ${reason}; see: serfnode logs ${name}`))
+    warn(err, printable(`${name} is in a crash loop: ${reason}; see: ${prefix} logs ${name}`))
   }
 }
 

@@ -19,7 +19,7 @@ export const listSkippedReceivers = (table: Pick<Table, 'records'>) =>
     const { prefix, findUnknown } = alertSettingsCodec
     const unknown = key.startsWith(prefix) && findUnknown(value)
     if (!unknown) return []
-    const error = `this host skips it, because its Serfnode is too old for its ${unknown}; run: serfnode upgrade`
+    const error = `this host skips it, because its Serfnode is too old for its ${unknown}; upgrade this host`
     return { name: 'unknown receiver', projects: [key.slice(prefix.length)], error }
   })
 

@@ -1,7 +1,11 @@
 // What an order writes to the table when it begins and when it ends.
 import type { Table } from '../../cluster/store/table.ts'
 import { stableHash } from '../../lib/hash.ts'
-import { type Certificate, CLUSTER_RECORD } from '../../scheduler/ingress/certificate-records.ts'
+import {
+  type Certificate,
+  CLUSTER_RECORD,
+  type OrderFailure,
+} from '../../scheduler/ingress/certificate-records.ts'
 import { issueTime } from '../../scheduler/ingress/certificates.ts'
 import { getRecord, putRecord, updateRecord } from '../../scheduler/records/define-record.ts'
 import {
@@ -22,7 +26,9 @@ import { chooseRenewalTime } from './renewal.ts'
 export type IssuedPair = Pick<Certificate, 'chain' | 'key' | 'notBefore' | 'notAfter'>
 
 /** `retryAfterMs` is present if the authority asks for a pause. */
-export type FailedOrder = { reason: string; retryAfterMs?: number | undefined }
+export type FailedOrder = Pick<OrderFailure, 'reason' | 'steps'> & {
+  retryAfterMs?: number | undefined
+}
 
 /** After its deadline, the host of an order needs time to find the cause and to tell the others. */
 const REPORTING_MS = 30_000
@@ -40,11 +46,12 @@ export const recordStart = (
   { name, issuer, method, setup, failure }: ManagedName,
   host: string,
 ): void => {
-  const [at, { count = 0, reason = '' } = {}] = [table.now(), failure]
+  const [at, { count = 0, reason = '', steps } = {}] = [table.now(), failure]
   const retryAt = at + failurePauseMs(count + 1)
   const orderingUntil = at + ORDER_LIMITS[method].timeoutMs + REPORTING_MS
   putRecord(table, orderFailureCodec, name, {
     reason,
+    ...(steps && { steps }),
     count,
     at,
     retryAt,
@@ -61,11 +68,12 @@ export const recordFailure = (
   table: Table,
   { name, issuer, setup, failure }: ManagedName,
   host: string,
-  { reason, retryAfterMs }: FailedOrder,
+  { reason, steps, retryAfterMs }: FailedOrder,
 ): void => {
   const [at, count] = [table.now(), (failure?.count ?? 0) + 1]
   const record = {
     reason,
+    ...(steps && { steps }),
     count,
     at,
     retryAt: at + failurePauseMs(count, retryAfterMs),

@@ -21,7 +21,7 @@ export const endInterruptedOrders = (
   state: ClusterState,
   isAttended: (name: string, host: string) => boolean,
 ): void => {
-  for (const [name, { orderingUntil, ...failure }] of readRecords(
+  for (const [name, { orderingUntil, steps: _, ...failure }] of readRecords(
     table.records(),
     orderFailureCodec,
   )) {

@@ -1,6 +1,5 @@
 // Why no standby copy would take over a unit with data by itself.
 
-import { formatAdvice } from '../../lib/steps.ts'
 import { findStandbyPolicy, listSpecs } from '../../scheduler/custody/data-unit.ts'
 import { listCurrentSeries } from '../../scheduler/custody/standby-series.ts'
 import { listStoredCopies } from '../../scheduler/custody/stored-copies.ts'
@@ -107,7 +106,8 @@ const findCopyCauses = (unit: StrandedUnit): RiskCause[] => {
     return [
       {
         code: 'other',
-        subject: `the standby copy has no host: ${formatAdvice({ text: series.error, steps: series.steps })}`,
+        subject: `the standby copy has no host: ${series.error}`,
+        steps: series.steps,
       },
     ]
   if (!copy && awaitsFirstRun(unit)) return [{ code: 'no-run' }]
@@ -117,7 +117,8 @@ const findCopyCauses = (unit: StrandedUnit): RiskCause[] => {
     ? [
         {
           code: 'other',
-          subject: `the standby copy would not take over: ${formatAdvice(obstacle)}`,
+          subject: `the standby copy would not take over: ${obstacle.text}`,
+          steps: obstacle.steps,
         },
       ]
     : []

@@ -86,10 +86,17 @@ const findCauses = (unit: StrandedUnit): RiskCause[] => {
 /** Merges the causes that differ only in their source. */
 const toRisks = (causes: readonly RiskCause[], services: string[], host: string): Risk[] => {
   const risks = new Map<string, Risk>()
-  for (const { code, subject, source } of causes) {
+  for (const { code, subject, steps, source } of causes) {
     const key = `${code} ${subject}`
     const sources = new Set([...(risks.get(key)?.sources ?? []), ...(source ? [source] : services)])
-    risks.set(key, { host, services, code, ...(subject && { subject }), sources: [...sources] })
+    risks.set(key, {
+      host,
+      services,
+      code,
+      ...(subject && { subject }),
+      ...(steps?.length ? { steps } : {}),
+      sources: [...sources],
+    })
   }
   return [...risks.values()]
 }

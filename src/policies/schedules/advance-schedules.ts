@@ -135,28 +135,35 @@ const explainDelay = ({ run, blocked, owner }: Slot, { state }: ClusterView): st
   return blocked ?? (awaited ? `waits for ${awaited}` : `a run is starting on ${name}`)
 }
 
-const placeRun = (serviceKey: string, view: ClusterView): RunPlacement => {
+const placeRun = (serviceKey: string, view: ClusterView): RunPlacement & Pick<Slot, 'steps'> => {
   const placed = placeScheduledRun(serviceKey, view)
-  const { host, reason = 'it is suspended' } = placed?.binding ?? {}
-  if (!placed || host === undefined) return { reason, obstacle: reason }
+  const { host, reason = 'it is suspended', steps } = placed?.binding ?? {}
+  if (!placed || host === undefined) return { reason, obstacle: reason, steps }
   const unmet = createDependencyChecker(view).unmet(placed.slot).map(formatDependency)
   return { host, reason, obstacle: unmet.length > 0 ? `waits for ${unmet.join(', ')}` : undefined }
 }
 
-const describeSuspension = (replicas: number): string =>
+const describeSuspension = (serviceKey: string, replicas: number) =>
   replicas === 0
-    ? 'it is suspended, because it has 0 replicas; to resume its schedule, give it one with serfnode scale'
-    : 'it is suspended, because it was only created; to start its schedule: serfnode up'
+    ? {
+        obstacle: 'it is suspended, because it has 0 replicas',
+        steps: [{ text: 'to resume its schedule', command: `serfnode scale ${serviceKey}=1` }],
+      }
+    : {
+        obstacle: 'it is suspended, because it was only created',
+        steps: [{ text: 'to start its schedule', command: 'serfnode up' }],
+      }
 
 /** Asks for a run after the one in progress, and returns its planned time. Throws SchedulerError. */
 export const requestRun = (table: Table, view: ClusterView, serviceKey: string): number => {
   const { spec, deleting } = view.state.services.get(serviceKey) ?? {}
   if (!spec?.schedule || deleting)
     throw new SchedulerError('not-found', `there is no scheduled job ${serviceKey}`)
-  const obstacle = isSuspended(spec)
-    ? describeSuspension(spec.replicas)
-    : placeRun(serviceKey, view).obstacle
-  if (obstacle) throw new SchedulerError('conflict', `cannot run ${serviceKey} now: ${obstacle}`)
+  const { obstacle, steps } = isSuspended(spec)
+    ? describeSuspension(serviceKey, spec.replicas)
+    : placeRun(serviceKey, view)
+  if (obstacle)
+    throw new SchedulerError('conflict', `cannot run ${serviceKey} now: ${obstacle}`, { steps })
   const record = view.state.schedules.get(serviceKey)
   if (record?.nextAt === undefined)
     throw new SchedulerError('conflict', `${serviceKey} is not scheduled yet; try again`)

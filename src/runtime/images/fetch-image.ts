@@ -91,7 +91,7 @@ export const fetchImage = async (identity: ImageIdentity, options: FetchOptions)
   for (const remote of options.remoteEngines()) {
     if (await copyFrom(remote, identity, options).catch(note(`${remote.name}: `))) return
   }
-  throw new Error(problems.join('; ') || 'no host that is up has it; build it with: serfnode up')
+  throw new Error(problems.join('; ') || 'no host that is up has it; repeat up to build it')
 }
 
 const toMegabytes = (bytes: number): number => Math.round(bytes / 1e6)

@@ -49,5 +49,5 @@ export const fetchCopy = async (hash: string, options: CopyFetch): Promise<void>
         problems.push(`${source.name}: ${describeError(error)}`)
     }
   }
-  throw new Error(problems.join('; ') || 'no host that is up has them; send them with: serfnode up')
+  throw new Error(problems.join('; ') || 'no host that is up has them; repeat up to send them')
 }

@@ -170,6 +170,6 @@ export const explainCreate = (
   if (other)
     return `${reason}; the network ${other.Name} has these addresses: remove it, or choose another subnet under ipam`
   return hasCause(error, 'subnet-in-use')
-    ? `Docker holds the subnet of ${desired.name} for a network that it does not list, as after a power cut while it created one; choose other addresses with x-serfnode.subnet_pool or ipam, and run serfnode up`
+    ? `Docker holds the subnet of ${desired.name} for a network that it does not list, as after a power cut while it created one; choose other addresses with x-serfnode.subnet_pool or ipam, and repeat up`
     : `${reason}; check the network's driver, driver_opts and ipam in the Compose file`
 }

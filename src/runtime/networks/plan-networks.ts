@@ -144,7 +144,7 @@ const whyItMustStay = (
     .map(({ Names }) => Names[0]?.replace(/^\//, ''))
   if (users.length === 0) return undefined
   if (!isOurs(network))
-    return `network ${name} was created by Docker Compose and is in use by ${users.join(', ')}; take that project over with serfnode up --take-over, or declare the network with external: true`
+    return `network ${name} was created by Docker Compose and is in use by ${users.join(', ')}; take that project over with up --take-over, or declare the network with external: true`
   const conflict =
     name === wanted.name
       ? `network ${name} has changed and must be recreated, but`

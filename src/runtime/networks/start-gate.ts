@@ -61,7 +61,7 @@ export const createStartGate = (router: RouterReadiness) => {
       const since = unroutedSince.get(id) ?? now
       waits.set(id, since)
       const isOverdue = now >= deadlineOf(since)
-      const failure = `the router of its host is not ready: ${problem ?? 'see serfnode status'}`
+      const failure = `the router of its host is not ready: ${problem ?? "see that host's warnings"}`
       return isOverdue
         ? waitFor(THE_ROUTER, blocks, failure, findHostFault(problem) ?? 'network')
         : waitFor(THE_ROUTER, blocks)

@@ -27,7 +27,7 @@ export const requirePreStop = async (
     if (!(error instanceof HookError)) throw error
     // A hook that makes its container exit is killed with it.
     if (!(await inspectIfExists(docker, container.id))?.State.Running) return
-    const message = `${error.message}, so it keeps running; serfnode compose kill runs no hook`
+    const message = `${error.message}, so it keeps running; compose kill runs no hook`
     throw new ReplicaRequestError('conflict', withHookOutput(message, error.lines))
   }
 }

@@ -200,7 +200,7 @@ const assertFixedAddresses = (
       )
       if (isInSpec) throw new AddressError(name, refusal)
     } else if (!current?.refusals.has(serviceKey)) {
-      throw new AddressError(name, `${refusal}, and include that service in the same serfnode up`)
+      throw new AddressError(name, `${refusal}, and include that service in the same up`)
     }
   }
 }

@@ -19,7 +19,7 @@ export const findAddressProblems = ({ self, state }: ClusterView): string[] => {
           describeCollision(network, host) ?? findShortage(network, host),
           ...network.refusals.values(),
         ]
-      : ['it has no subnet; run serfnode up for the project that defines it']
+      : ['it has no subnet; repeat up for the project that defines it']
     return problems.flatMap((problem) => (problem ? `network ${name}: ${problem}` : []))
   })
 }

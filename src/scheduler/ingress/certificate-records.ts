@@ -1,5 +1,5 @@
 import * as v from 'valibot'
-import { IntegerSchema, UnixTimeSchema } from '../../lib/json-schemas.ts'
+import { IntegerSchema, StoredStepsSchema, UnixTimeSchema } from '../../lib/json-schemas.ts'
 import { RouteNameSchema } from '../../spec/ingress/route-url.ts'
 import { KeyPairSchema } from '../../spec/ingress/route-values.ts'
 
@@ -24,6 +24,7 @@ export type Certificate = v.InferOutput<typeof CertificateSchema>
 export const OrderFailureSchema = v.object({
   /** For people, with the cause. */
   reason: v.string(),
+  steps: StoredStepsSchema,
   /** In a row, without an order in progress. */
   count: IntegerSchema,
   at: UnixTimeSchema,

@@ -27,7 +27,7 @@ export type CertificateStatus = {
   failure: FailureStatus | undefined
 }
 
-type FailureStatus = Pick<OrderFailure, 'reason' | 'count' | 'at' | 'retryAt'> & {
+type FailureStatus = Pick<OrderFailure, 'reason' | 'steps' | 'count' | 'at' | 'retryAt'> & {
   retry?: 'running' | 'waiting'
 }
 
@@ -134,8 +134,8 @@ const toStatus = (
 }
 
 const toFailureStatus = (failure: OrderFailure, nowMs: number): FailureStatus => {
-  const { reason, count, at, retryAt, requestedFor, orderingUntil } = failure
-  const status = { reason, count, at, retryAt: requestedFor ?? retryAt }
+  const { reason, steps, count, at, retryAt, requestedFor, orderingUntil } = failure
+  const status = { reason, ...(steps && { steps }), count, at, retryAt: requestedFor ?? retryAt }
   if (orderingUntil !== undefined) return { ...status, retry: 'running' }
   if (requestedFor === undefined) return status
   return { ...status, retry: requestedFor <= nowMs ? 'running' : 'waiting' }

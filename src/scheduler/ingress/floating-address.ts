@@ -77,6 +77,6 @@ export const describeFloating = (
 const CAUSES = new Map([
   ['no-lan', 'the host is not on that LAN; if it should be, choose an address of its subnet'],
   ['reserved', "it is the host's own, or a broadcast address; choose an unused address"],
-  ['no-proxy', 'the proxy does not answer; see: serfnode ingress'],
+  ['no-proxy', 'the proxy does not answer; see its state in the list of URLs'],
   ['failed', `see why on that host: docker logs ${INGRESS_PROJECT}-${FLOATING_SERVICE}-1`],
 ])

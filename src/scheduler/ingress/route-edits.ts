@@ -89,7 +89,7 @@ export const prepareRoutes = (
 
 const parseRequest = (ingress: unknown): IngressRequest => {
   if (v.is(IngressRequestSchema, ingress)) return ingress
-  throw new SchedulerError('payload', 'ingress: expected the routes that serfnode up sends')
+  throw new SchedulerError('payload', 'ingress: expected the routes that up sends')
 }
 
 const checkEach = (

@@ -12,7 +12,7 @@ import { withProtection } from '../custody/protection.ts'
 import { planProject } from '../desired-state.ts'
 import { listUnmetPlacements } from '../held-by-data.ts'
 import type { UpdateOptions } from '../recreate.ts'
-import { isWithoutHost } from '../slots.ts'
+import { isWithoutHost, type Slot } from '../slots.ts'
 import { type ClusterState, type ServiceEdit, volumeKey } from '../state.ts'
 import type { ClusterView } from '../view.ts'
 import { isLost } from '../volumes/lost-volumes.ts'
@@ -38,6 +38,7 @@ export type ServicePreview = {
   runs?: boolean
   /** Why a replica would get no host. */
   problem?: string
+  steps?: Slot['steps']
   /** Why replicas would stay on a host that the Compose file rules out. */
   misplaced?: readonly string[]
 }
@@ -129,7 +130,7 @@ const previewService = (
         ...(isNew ? [] : listRenewedCopies(deployed.spec, spec)),
       ]
     : []
-  const problem = slotsIn(after).find(isWithoutHost)?.blocked
+  const { blocked: problem, steps } = slotsIn(after).find(isWithoutHost) ?? {}
   const misplaced = listUnmetPlacements(slotsIn(after), after.state)
   return {
     name: splitServiceKey(serviceKey)[1],
@@ -141,6 +142,7 @@ const previewService = (
       : { from: slotsIn(before).length, to: slotsIn(after).length },
     ...(run && !spec.schedule && { runs: run.id !== deployed?.run?.id && !spec.no_start }),
     ...(problem !== undefined && { problem }),
+    ...(steps && { steps }),
     ...(misplaced.length > 0 && { misplaced }),
   }
 }

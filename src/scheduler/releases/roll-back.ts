@@ -72,13 +72,13 @@ const planRollbackEdit = (
   const current = requireService(serviceKey, view.state)
   if (isJob(current.spec)) {
     const reason = `${serviceKey} is a job, and a rollback would run its old version`
-    throw new SchedulerError(
-      'conflict',
-      `${reason}; to do that, change the file and run serfnode up`,
-    )
+    throw new SchedulerError('conflict', reason, {
+      steps: [{ text: 'to do that, change the file and run', command: 'serfnode up' }],
+    })
   }
   const target = findRollbackTarget(serviceKey, current, view.state, release)
-  if ('obstacle' in target) throw new SchedulerError('conflict', target.obstacle)
+  if ('obstacle' in target)
+    throw new SchedulerError('conflict', target.obstacle, { steps: target.steps })
   const [spec, { home }] = [withStandbyOf(current.spec, target.spec), target]
   if (spec.version !== (expectedVersion ?? spec.version)) throw changedMeanwhile(serviceKey)
   const replicas = findScalingObstacle(spec) ? spec.replicas : current.spec.replicas

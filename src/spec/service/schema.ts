@@ -35,10 +35,9 @@ export const isServiceKey = (key: string): boolean => {
 /** Throws SpecError for the project that only hosts may change. */
 export const checkUserProject = (name: string): string => {
   if (name !== INGRESS_PROJECT) return name
-  throw new SpecError(
-    'name',
-    `${RESERVED_PROJECT_MESSAGE}; to end it, remove the routes that serfnode ingress lists`,
-  )
+  throw new SpecError('name', RESERVED_PROJECT_MESSAGE, {
+    steps: [{ text: 'to end it, remove the routes that this lists', command: 'serfnode ingress' }],
+  })
 }
 
 /** Throws SpecError. */
@@ -72,14 +71,14 @@ export const parseServiceSpec = (name: string, spec: unknown): ServiceSpec => {
 export const parseProjectHandlers = (handlers: unknown): ProjectHandler[] => {
   const { success, output } = v.safeParse(ProjectHandlersSchema, handlers)
   if (success) return output
-  throw new SpecError('payload', 'handlers: expected the handlers that serfnode up sends')
+  throw new SpecError('payload', 'handlers: expected the handlers that up sends')
 }
 
 /** Throws SpecError. */
 export const parseAlertSettings = (alerts: unknown): AlertSettings => {
   const { success, output } = v.safeParse(AlertSettingsSchema, alerts)
   if (success) return output
-  throw new SpecError('payload', 'alerts: expected the settings that serfnode up sends')
+  throw new SpecError('payload', 'alerts: expected the settings that up sends')
 }
 
 /** Replica counts by service name. Throws SpecError. */

@@ -31,14 +31,14 @@ export const diagnoseCluster = (input: DiagnosisInput): ClusterProblem[] => {
     ...findPromotions(input),
   ]
   const byId = new Map(faults.map((fault) => [fault.id, fault]))
-  const symptomsByRoot = new Map<LinkedFault, Fault[]>()
+  const symptomsByRoot = new Map<LinkedFault, LinkedFault[]>()
   const traces = faults.map((fault) => ({ fault, ...traceCause(fault, byId) }))
   for (const { fault, root } of traces.sort((a, b) => a.depth - b.depth)) {
     if (fault === root) symptomsByRoot.set(root, [])
-    else symptomsByRoot.get(root)?.push(withAdvice(unlink(fault)))
+    else symptomsByRoot.get(root)?.push(fault)
   }
   return [...symptomsByRoot]
-    .map(([root, symptoms]) => withPromotions(toProblem(unlink(root), symptoms), input))
+    .map(([root, symptoms]) => withPromotions(toProblem(root, symptoms), input))
     .map((problem) => withRemoval(problem, input))
     .map(withAdvice)
     .sort(bySeverity)
@@ -68,13 +68,18 @@ const withPromotions = (problem: ClusterProblem, { placement }: DiagnosisInput):
   return withLastSteps(problem, promotions)
 }
 
-/** They replace the steps that have the same command, since they also say what is given up. */
-const withLastSteps = (problem: ClusterProblem, last: readonly NextStep[]): ClusterProblem => {
-  if (last.length === 0) return problem
-  const others = problem.steps?.filter((step) =>
-    last.every((each) => each.command !== step.command),
+/** Of the steps that have the same command, the last one stays, since it says most. */
+const withLastSteps = <Subject extends Fault>(
+  fault: Subject,
+  last: readonly NextStep[],
+): Subject => {
+  if (last.length === 0) return fault
+  const all = [...(fault.steps ?? []), ...last]
+  const keyOf = ({ command, text }: NextStep): string => command ?? text
+  const steps = all.filter(
+    (step, index) => index === all.findLastIndex((each) => keyOf(each) === keyOf(step)),
   )
-  return { ...problem, steps: [...(others ?? []), ...last] }
+  return { ...fault, steps }
 }
 
 const withRemoval = (problem: ClusterProblem, { placement }: DiagnosisInput): ClusterProblem => {
@@ -82,11 +87,17 @@ const withRemoval = (problem: ClusterProblem, { placement }: DiagnosisInput): Cl
   return withLastSteps(problem, step ? [step] : [])
 }
 
-const unlink = ({ causes: _, ...fault }: LinkedFault): Fault => fault
+const unlink = ({ causes: _, remedies = [], ...fault }: LinkedFault): Fault =>
+  withLastSteps(fault, remedies)
 
-const toProblem = (cause: Fault, symptoms: readonly Fault[]): ClusterProblem => ({
-  ...cause,
-  severity: symptoms.some(isCritical) ? 'critical' : cause.severity,
-  title: toProblemTitle(cause.summary, symptoms),
-  symptoms,
-})
+/** The symptoms of a partition probably need no remedy on its other side. */
+const toProblem = (cause: LinkedFault, linked: readonly LinkedFault[]): ClusterProblem => {
+  const symptoms = linked.map((fault) => withAdvice(unlink(fault)))
+  const remedies = cause.kind === 'partition' ? [] : linked.flatMap((each) => each.remedies ?? [])
+  return {
+    ...withLastSteps(unlink(cause), remedies),
+    severity: symptoms.some(isCritical) ? 'critical' : cause.severity,
+    title: toProblemTitle(cause.summary, symptoms),
+    symptoms,
+  }
+}

@@ -1,4 +1,5 @@
 import type { NextStep } from '../../lib/steps.ts'
+import { ADD_HOST_AGAIN } from '../../scheduler/fencing.ts'
 import type { HostView } from '../placement-view.ts'
 import { listOverloads } from '../text/machines.ts'
 import {
@@ -85,10 +86,7 @@ const toStoppedNode = (host: HostView): LinkedFault => ({
   summary: `the node of ${host.name} is stopped`,
   steps: [
     { text: `switch ${host.name} on, or run there`, command: 'docker start serfnode-host' },
-    {
-      text: 'if that container is gone, run on another host',
-      command: 'serfnode host add ADDRESS',
-    },
+    ADD_HOST_AGAIN,
   ],
 })
 

@@ -98,6 +98,7 @@ const findFailedOrder: UrlRule = (urls) => {
     summary: `the certificate of ${listNames(failing)} could not be ${certificate.expires ? 'renewed' : 'issued'}`,
     detail: describeOrderFailure(certificate),
     steps: [
+      ...(certificate.failure?.steps ?? []),
       { text: 'correct the cause, such as DNS or a firewall, then', command: 'serfnode up' },
       { text: 'see each name, and its next attempt', command: 'serfnode ingress' },
     ],

@@ -8,7 +8,12 @@ export const findPolicyFaults = ({ placement }: DiagnosisInput): LinkedFault[] =
 ]
 
 /** A missed run is no symptom: a backup that fails hours after its cause is news. */
-const findJobFault = ({ project, service, failure }: JobView): LinkedFault | undefined => {
+const findJobFault = ({
+  project,
+  service,
+  failure,
+  steps = [],
+}: JobView): LinkedFault | undefined => {
   if (!failure) return undefined
   const key = toServiceKey(project, service)
   const isMissed = failure.type === 'missed'
@@ -20,7 +25,10 @@ const findJobFault = ({ project, service, failure }: JobView): LinkedFault | und
     service,
     summary: `the job ${key} ${isMissed ? 'has missed a run' : 'has failed'}`,
     detail: `due at ${failure.planned.slice(0, 19)}Z: ${failure.reason}`,
-    steps: [{ text: 'correct the cause, then run it now', command: `serfnode jobs run ${key}` }],
+    steps: [
+      ...steps,
+      { text: 'correct the cause, then run it now', command: `serfnode jobs run ${key}` },
+    ],
     causes: failure.host === undefined ? [] : [hostFaultId(failure.host)],
   }
 }

@@ -34,8 +34,12 @@ export type Fault = InferReadonly<typeof ClusterProblemSchema>['symptoms'][numbe
   kind: ProblemKind
 }
 
-/** `causes` has the ids of the faults that would explain it. The first that exists does. */
-export type LinkedFault = Omit<Fault, 'advice'> & { causes?: readonly string[] }
+export type LinkedFault = Omit<Fault, 'advice'> & {
+  /** The ids of the faults that would explain it. The first that exists does. */
+  causes?: readonly string[]
+  /** The steps that belong to `detail`. They follow `steps`, and also those of its cause. */
+  remedies?: Fault['steps']
+}
 
 /** A cause with all its symptoms. Its severity is the highest of them. */
 export type ClusterProblem = Fault & {

@@ -94,7 +94,8 @@ const findOutage = (
     severity: working === 0 ? 'critical' : 'warning',
     summary: `${key} ${phrase}`,
     detail: detail ?? service.trouble?.reason,
-    steps: [adviseReading(key, hasLog), ...((detail ? steps : service.trouble?.steps) ?? [])],
+    steps: [adviseReading(key, hasLog)],
+    remedies: detail ? steps : service.trouble?.steps,
     causes: isOwnFault
       ? []
       : failing.flatMap(({ hosts }) => hosts.map(({ id }) => hostFaultId(id))),

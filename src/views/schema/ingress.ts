@@ -1,4 +1,5 @@
 // The field `ingress` of `GET /v1/hosts`. Read-only clients get it, so it has no key and no password's hash.
+
 import * as v from 'valibot'
 import {
   CountSchema,
@@ -7,6 +8,7 @@ import {
   type InferReadonly,
   TimestampSchema,
 } from '../../lib/described-schemas.ts'
+import { StepsSchema } from './problem.ts'
 
 const CertificateStatusSchema = v.strictObject({
   source: v.picklist(['own', 'local', 'acme']),
@@ -20,6 +22,7 @@ const CertificateStatusSchema = v.strictObject({
     described(
       v.strictObject({
         reason: v.string(),
+        steps: StepsSchema,
         count: CountSchema,
         next_attempt: TimestampSchema,
         retry: v.optional(v.picklist(['running', 'waiting'])),

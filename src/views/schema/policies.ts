@@ -1,4 +1,5 @@
 // Scheduled jobs and autoscaled services.
+
 import * as v from 'valibot'
 import {
   CountSchema,
@@ -7,6 +8,7 @@ import {
   TimestampSchema,
 } from '../../lib/described-schemas.ts'
 import { LOAD_METRICS } from '../../spec/service/policies.ts'
+import { StepsSchema } from './problem.ts'
 
 export const JobSchema = v.strictObject({
   project: v.string(),
@@ -15,6 +17,7 @@ export const JobSchema = v.strictObject({
   /** In the past while a run is due and cannot begin. */
   next_run: v.optional(described(TimestampSchema, 'Absent while the job is suspended.')),
   obstacle: v.optional(describedString('Why a run that is due does not begin.')),
+  steps: StepsSchema,
   failure: v.optional(
     described(
       v.strictObject({

@@ -1,4 +1,5 @@
 // The items of `GET /v1/releases`.
+
 import * as v from 'valibot'
 import {
   CountSchema,
@@ -6,6 +7,7 @@ import {
   describedString,
   TimestampSchema,
 } from '../../lib/described-schemas.ts'
+import { StepsSchema } from './problem.ts'
 
 /** Beside a `version`. */
 export const releaseReferenceEntries = {
@@ -53,6 +55,7 @@ export const ReleaseSchema = v.strictObject({
     'removed',
   ]),
   reason: v.optional(v.string()),
+  steps: StepsSchema,
   is_current: described(v.boolean(), 'The service has this version now.'),
   restore: v.optional(
     described(

@@ -1,6 +1,8 @@
 // An item of `GET /v1/risks`.
+
 import * as v from 'valibot'
 import { described, describedString, type InferReadonly } from '../../lib/described-schemas.ts'
+import { StepsSchema } from './problem.ts'
 
 const ServiceKeysSchema = v.array(describedString('`PROJECT/NAME`'))
 
@@ -9,6 +11,7 @@ export const RiskSchema = v.strictObject({
   services: described(ServiceKeysSchema, 'Those that would stop, and stay so without a user.'),
   code: describedString('The kind of cause, such as `writable-folder`. More may be added.'),
   subject: v.optional(describedString('The path, volume, network or host that `code` is about.')),
+  steps: StepsSchema,
   sources: described(
     ServiceKeysSchema,
     'The services that have the cause. The others share a volume or a namespace with them.',

@@ -1,16 +1,26 @@
 // Risks in sentences, for commands and the dashboard.
+import { formatStep, formatSteps, type NextStep } from '../../lib/steps.ts'
 import { shellQuote } from '../../lib/strings.ts'
 import type { Risk } from '../schema/risk.ts'
 import { formatList } from './format.ts'
-import { RISK_TEXTS, type RiskCode } from './risk-texts.ts'
+import { RISK_TEXTS, type RiskCode, type RiskText } from './risk-texts.ts'
 
 const CODES = Object.keys(RISK_TEXTS)
 const MAX_NAMES = 3
 const MAX_SUMMARY_CAUSES = 3
 
+const SEE_ALL = { text: 'for the whole list', command: 'serfnode what-if' }
 const NO_RISKS = "no running service would stop because of one host's death"
 
-export type RiskDescription = { title: string; reason: string; advice: string }
+export type RiskDescription = {
+  title: string
+  reason: string
+  steps: NextStep[]
+  isAfterLoss: boolean
+}
+
+/** How commands begin. The host that a command went through may be the one that is lost by then. */
+export type RiskPrefixes = { prefix?: string; afterLoss?: string }
 
 const listUnique = (risks: readonly Risk[], read: (risk: Risk) => string | readonly string[]) => [
   ...new Set(risks.flatMap(read)),
@@ -22,7 +32,7 @@ const knownCode = ({ code }: Risk): RiskCode =>
 
 /** Describes risks that have the same code as one. Each list has at most `maxNames` entries. */
 export const describeRisks = (risks: readonly Risk[], maxNames = Infinity): RiskDescription => {
-  const [reason, advice] = RISK_TEXTS[risks.map(knownCode)[0] ?? 'other']
+  const [reason, text, action]: RiskText = RISK_TEXTS[risks.map(knownCode)[0] ?? 'other']
   const list = (names: readonly string[]): string => formatList(names, maxNames)
   const services = listUnique(risks, (risk) => risk.services)
   const sources = listUnique(risks, (risk) => risk.sources)
@@ -30,12 +40,18 @@ export const describeRisks = (risks: readonly Risk[], maxNames = Infinity): Risk
   const link = services.every((key) => sources.includes(key))
     ? ''
     : ` (in ${list(sources)}; a shared volume or namespace ties them together)`
+  const fill = (template: string): string =>
+    template.replace(/SUBJECT|SERVICE/g, (name) =>
+      shellQuote((name === 'SUBJECT' ? subjects : sources)[0] ?? ''),
+    )
   return {
     title: `${list(services)} ${services.length > 1 ? 'need' : 'needs'} ${list(listUnique(risks, ({ host }) => host))}`,
     reason: reason.replace('SUBJECT', () => list(subjects)) + link,
-    advice: advice.replace(/SUBJECT|SERVICE/g, (name) =>
-      shellQuote((name === 'SUBJECT' ? subjects : sources)[0] ?? ''),
-    ),
+    steps: [
+      ...(risks[0]?.steps ?? []),
+      { text: fill(text), ...(action && { command: fill(action.command) }) },
+    ],
+    isAfterLoss: action?.isAfterLoss ?? false,
   }
 }
 
@@ -51,30 +67,31 @@ export const toRiskHeadline = (risks: readonly Risk[]): string => {
   return `one host's death would stop ${length} ${length === 1 ? 'service' : 'services'}`
 }
 
-const toLines = ({ title, reason, advice }: RiskDescription): string[] => [
+const toLines = (
+  { title, reason, steps, isAfterLoss }: RiskDescription,
+  { prefix, afterLoss }: RiskPrefixes,
+): string[] => [
   `  ${title}: ${reason}`,
-  `    ${advice}`,
+  `    ${formatSteps(steps, isAfterLoss ? afterLoss : prefix)}`,
 ]
 
 /** Every risk. An advice that the next one repeats is printed once. */
-export const formatAllRisks = (risks: readonly Risk[]): string[] => [
+export const formatAllRisks = (risks: readonly Risk[], prefixes: RiskPrefixes = {}): string[] => [
   toRiskHeadline(risks),
   ...groupRisks(risks)
     .flat()
-    .map((risk) => describeRisks([risk]))
-    .flatMap((each, index, all) =>
-      toLines(each).slice(0, each.advice === all[index + 1]?.advice ? 1 : 2),
-    ),
+    .map((risk) => toLines(describeRisks([risk]), prefixes))
+    .flatMap((lines, index, all) => lines.slice(0, lines[1] === all[index + 1]?.[1] ? 1 : 2)),
 ]
 
 /** At most eight lines, however many services there are. */
-export const summarizeRisks = (risks: readonly Risk[]): string[] => {
+export const summarizeRisks = (risks: readonly Risk[], prefixes: RiskPrefixes = {}): string[] => {
   const shown = groupRisks(risks).slice(0, MAX_SUMMARY_CAUSES)
   const isComplete =
     shown.length === risks.length && risks.every(({ services }) => services.length <= MAX_NAMES)
   return [
     toRiskHeadline(risks),
-    ...shown.flatMap((group) => toLines(describeRisks(group, MAX_NAMES))),
-    ...(isComplete ? [] : ['  for the whole list: serfnode what-if']),
+    ...shown.flatMap((group) => toLines(describeRisks(group, MAX_NAMES), prefixes)),
+    ...(isComplete ? [] : [`  ${formatStep(SEE_ALL, prefixes.prefix)}`]),
   ]
 }

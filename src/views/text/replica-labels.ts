@@ -1,5 +1,5 @@
 import { toServiceKey } from '../../lib/replica-key.ts'
-import { type Advice, formatAdvice } from '../../lib/steps.ts'
+import { formatAdvice } from '../../lib/steps.ts'
 import type { PlacementView, ReplicaView } from '../placement-view.ts'
 import type { JobView } from '../policy-views.ts'
 import { formatChildReason } from './task-reason.ts'
@@ -15,12 +15,6 @@ export const formatStuck = (
   { stuck, steps }: Pick<ReplicaView, 'stuck' | 'steps'>,
   prefix?: string,
 ): string | undefined => stuck && formatAdvice({ text: stuck, steps }, prefix)
-
-/** The same for the `trouble` of a service, or any other `reason` that has steps. */
-export const formatReason = (
-  { reason, steps }: { reason: string; steps?: Advice['steps'] },
-  prefix?: string,
-): string => formatAdvice({ text: reason, steps }, prefix)
 
 export const replicaReason = (replica: ReplicaView, prefix?: string): string =>
   [formatStuck(replica, prefix), replica.status && formatChildReason(replica.status, Date.now())]

@@ -1,21 +1,24 @@
 // Why a host's death would stop a service, and the smallest change that helps. No advice may start a
 // service on empty data, and one that only the user can judge names its condition.
 
+type Action = { command: string; isAfterLoss?: true }
+
 /** `SUBJECT` and `SERVICE` are filled in: in a reason with a list, and in an advice with the first of it. */
-type RiskText = readonly [reason: string, advice: string]
+export type RiskText = readonly [reason: string, advice: string, action?: Action]
 
 const BY_LABEL =
-  'label all such hosts (serfnode host label) and add a constraint node.labels.KEY == VALUE'
+  'label all such hosts (with host label) and add a constraint node.labels.KEY == VALUE'
 const FAILOVER = 'failover: { max_loss: 15m }'
 
 /** In the order in which to deal with them. */
 export const RISK_TEXTS = {
-  'no-other-host': ['no other host is up', 'start one, or run: serfnode host add'],
-  'old-spec': ['deployed with Serfnode 1.1.0 or older', 'run again: serfnode up'],
-  'old-host': ['an older Serfnode on SUBJECT', 'update it with: serfnode upgrade'],
+  'no-other-host': ['no other host is up', 'start one, or run', { command: 'serfnode host add' }],
+  'old-spec': ['deployed with Serfnode 1.1.0 or older', 'run again', { command: 'serfnode up' }],
+  'old-host': ['an older Serfnode on SUBJECT', 'update it with', { command: 'serfnode upgrade' }],
   'writable-folder': [
     'writable mount of SUBJECT',
-    'add :ro if it is only read; otherwise make it a volume, which can have a standby copy; in its project: serfnode volume convert SUBJECT',
+    'add :ro if it is only read; otherwise make it a volume, which can have a standby copy; in its project',
+    { command: 'serfnode volume convert SUBJECT' },
   ],
   'writable-file': [
     'writable mount of the file SUBJECT',
@@ -27,11 +30,12 @@ export const RISK_TEXTS = {
   ],
   'large-path': [
     'mount of SUBJECT, too large to be sent along',
-    'mount only the parts that are needed, or make it a volume, which can have a standby copy; in its project: serfnode volume convert SUBJECT',
+    'mount only the parts that are needed, or make it a volume, which can have a standby copy; in its project',
+    { command: 'serfnode volume convert SUBJECT' },
   ],
   'unsent-path': [
     'mount of SUBJECT, of which the release has no copy',
-    'serfnode up warns of the cause; remove that, and repeat it',
+    'up warns of the cause; remove that, and repeat it',
   ],
   'volumes-from': [
     'volumes_from',
@@ -51,25 +55,33 @@ export const RISK_TEXTS = {
   ],
   'two-hosts': [
     'a standby copy takes over by itself only with failover, and three hosts up',
-    'start or add a host; until then, after a loss run: serfnode promote SERVICE',
+    'start or add a host; until then, after a loss run',
+    { command: 'serfnode promote SERVICE', isAfterLoss: true },
   ],
   'no-failover': [
     'a standby copy without failover',
-    `write standby: { every: 5m, ${FAILOVER} } if that much may be lost, and keep its other keys; otherwise after a loss run: serfnode promote SERVICE`,
+    `write standby: { every: 5m, ${FAILOVER} } if that much may be lost, and keep its other keys; otherwise after a loss run`,
+    { command: 'serfnode promote SERVICE', isAfterLoss: true },
   ],
   'no-run': [
     'the job has not run yet, so its volume has no standby copy',
-    'wait for its first run, or start one now: serfnode jobs run SERVICE',
+    'wait for its first run, or start one now',
+    { command: 'serfnode jobs run SERVICE' },
   ],
   'no-copy': [
     'the standby copy is not complete yet',
-    'wait for it with: serfnode volume copy SERVICE',
+    'wait for it with',
+    { command: 'serfnode volume copy SERVICE' },
   ],
-  quorum: ['no majority of the hosts would be left', 'start a host, or run: serfnode host add'],
-  drained: ['the drain of SUBJECT', 'end it with: serfnode host undrain SUBJECT'],
+  quorum: [
+    'no majority of the hosts would be left',
+    'start a host, or run',
+    { command: 'serfnode host add' },
+  ],
+  drained: ['the drain of SUBJECT', 'end it with', { command: 'serfnode host undrain SUBJECT' }],
   constraint: [
     'the constraint SUBJECT',
-    'remove it, or use one that a second host meets (serfnode host label)',
+    'remove it, or use one that a second host meets (with host label)',
   ],
   architecture: ['an image or data only for SUBJECT', 'add another SUBJECT host'],
   capacity: [
@@ -99,7 +111,7 @@ export const RISK_TEXTS = {
     'a volume shared with a service of mode: global',
     'remove mode: global, or that mount',
   ],
-  other: ['SUBJECT', 'see: serfnode explain SERVICE'],
+  other: ['SUBJECT', 'see', { command: 'serfnode explain SERVICE' }],
 } as const satisfies Record<string, RiskText>
 
 export type RiskCode = keyof typeof RISK_TEXTS

@@ -1,3 +1,4 @@
+import { formatAdvice } from '../../lib/steps.ts'
 import type { CertificateView, ProxyView, UrlView } from '../schema/ingress.ts'
 import { formatUtc } from './format.ts'
 
@@ -14,17 +15,23 @@ export const formatCertificate = (certificate: CertificateView): string => {
   return `${SOURCES[source] ?? source} certificate, ${validity} ${expires.slice(0, 10)}`
 }
 
+/** Without its steps. */
 export const describeOrderFailure = ({ failure, expires }: CertificateView): string | undefined =>
   failure &&
   `the ${expires ? 'renewal' : 'order'} has failed: ${failure.reason}; next attempt at ${formatUtc(failure.next_attempt)}`
+
+export const formatOrderFailure = (certificate: CertificateView, prefix?: string) => {
+  const text = describeOrderFailure(certificate)
+  return text && formatAdvice({ text, steps: certificate.failure?.steps }, prefix)
+}
 
 /** Where its visitors end up, if not at its service. */
 const describeTarget = ({ taken_by, redirects_to }: UrlView): string | undefined =>
   taken_by ? `taken by ${taken_by}` : redirects_to && `redirects to ${redirects_to}`
 
 /** What the states of a URL and its certificate do not say. Empty if nothing. */
-export const formatUrlNote = (url: UrlView): string =>
-  [describeTarget(url), url.certificate && describeOrderFailure(url.certificate)]
+export const formatUrlNote = (url: UrlView, describeFailure: typeof describeOrderFailure): string =>
+  [describeTarget(url), url.certificate && describeFailure(url.certificate)]
     .filter(Boolean)
     .join('; ')
 

@@ -51,6 +51,12 @@ describe('the reason of a failed order', () => {
     test(`says: ${cause}`, () =>
       assert.match(explain(type, addresses).reason, new RegExp(`${cause}.* \\(detail\\)$`)))
 
+  test('has the command for a setting as a step', () => {
+    const { reason, steps } = explain('invalidContact')
+    assert.doesNotMatch(reason, /serfnode/)
+    assert.equal(steps?.[0]?.command, 'serfnode host set acme_email=ADDRESS')
+  })
+
   test('says that a working host is closed to a part of the world, if another location got through', () =>
     assert.match(
       explain('connection', ['10.0.0.1'], 'During secondary validation: Timeout').reason,

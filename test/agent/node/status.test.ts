@@ -33,6 +33,16 @@ describe('the status file', () => {
   after(() => rm(folder, { recursive: true }))
   const read = async (path: string) => JSON.parse(await readFile(path, 'utf8'))
 
+  test('has the steps of a warning for as long as that lasts', async () => {
+    const status = createStatusFile(initial, recordingLogger(), join(folder, 'steps.json'))
+    const steps = [{ text: 'to finish it', command: 'serfnode keys replace-secret' }]
+    status.setWarning('secret', { text: 'interrupted', steps })
+    assert.deepEqual(status.current(), { ...initial, warnings: ['old', 'interrupted'], steps })
+    status.setWarning('secret', undefined)
+    assert.deepEqual(status.current(), initial)
+    await status.flushed()
+  })
+
   test('ends up with the latest status after any sequence of changes', async () => {
     const path = join(folder, 'status.json')
     const status = createStatusFile(initial, recordingLogger(), path)

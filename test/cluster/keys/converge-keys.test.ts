@@ -108,8 +108,9 @@ describe('an unfinished rotation', () => {
     const { keys } = createTestKeyManager(serfs, stop.signal, {
       epochs: { epoch: last, epochs: [last] },
     })
-    const message = /epoch 999999 is the last one; start again from 0/
-    await assert.rejects(keys.rotate(stop.signal), { code: 'conflict', message })
+    const message = /epoch 999999 is the last one/
+    const steps = [{ text: 'start again from 0 with', command: 'serfnode keys replace-secret' }]
+    await assert.rejects(keys.rotate(stop.signal), { code: 'conflict', message, steps })
     assert.deepEqual(serfs.done, [])
   })
 })

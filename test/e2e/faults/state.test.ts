@@ -56,7 +56,7 @@ describe('a host whose disk is damaged or cloned', { skip: noLab() }, () => {
   test('keeps its replicas running if it is alone and loses its records', async () => {
     const running = await replicasOn([h1])
     await damageStateFiles(h1, { 'work.json': 'empty' })
-    await untilMatch(() => warningsOf(h1, id), /work\.json was damaged.*run serfnode up/)
+    await untilMatch(() => warningsOf(h1, id), /work\.json was damaged.*repeat up/)
     assert.match(await fetchShop(h1), /^db /)
     await up(h1, SHOP)
     assert.deepEqual(await replicasOn([h1]), running)

@@ -38,7 +38,7 @@ const follow = async (
       limits: { ...URL_LIMITS, intervalMs: 1, ...limits },
       before,
     },
-    { err, signal: new AbortController().signal },
+    { err, engine: {}, signal: new AbortController().signal },
   )
   assert.deepEqual(answers, [])
   return { urls, text }

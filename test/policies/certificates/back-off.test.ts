@@ -51,6 +51,15 @@ describe('failing orders', () => {
     )
   })
 
+  test('keep their steps for the other hosts to show', () => {
+    const sim = simulateCertificates({ hosts: 3 })
+    const steps = [{ text: 'run', command: 'serfnode host set acme_ca=FILE' }]
+    sim.authority.refuse = () => ({ reason: 'no trust', steps })
+    sim.deploy()
+    sim.run(60_000)
+    assert.deepEqual(sim.status().failure?.steps, steps)
+  })
+
   test('are repeated at once with corrected settings', () => {
     const sim = failing()
     sim.deploy()

@@ -135,7 +135,10 @@ describe('a host that fetches a copy', () => {
 
   test('says how to send it if no host has its content', async (t) => {
     const others = [await createFolderHost(t, 'h2'), await holder(t, 'h3')]
-    await assert.rejects(fetchFrom(await createFolderHost(t, 'h1'), others), /with: serfnode up$/)
+    await assert.rejects(
+      fetchFrom(await createFolderHost(t, 'h1'), others),
+      /repeat up to send them$/,
+    )
   })
 
   test('asks no further host once it is stopped', async (t) => {

@@ -20,6 +20,7 @@ import { saveSecret } from '../../../cluster/secret/secret-file.ts'
 import { createSecretStore, type SecretStore } from '../../../cluster/secret/secret-store.ts'
 import { createSerialQueue, deferred } from '../../../lib/async.ts'
 import type { Logger } from '../../../lib/log.ts'
+import type { Advice } from '../../../lib/steps.ts'
 import { monotonicNow, pause, untilAborted } from '../../../lib/time.ts'
 import type { Settings } from '../../../spec/types.ts'
 import type { NodeProxy } from '../../network/proxy.ts'
@@ -47,7 +48,7 @@ type NodeTrustOptions = {
   republish(advertisement: NodeAdvertisement): Promise<void>
   onClockReset(): void
   /** Called with undefined when the problem with `topic` is resolved. */
-  onProblem(topic: string, problem: string | undefined): void
+  onProblem(topic: string, problem: string | Advice | undefined): void
   log: Logger
   signal: AbortSignal
 }

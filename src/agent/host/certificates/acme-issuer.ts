@@ -24,10 +24,9 @@ export const issueByAcme = async (
 ): Promise<IssuedPair> => {
   const { name, issuer, dns, accountKey } = order
   if (issuer === INVALID_DIRECTORY)
-    throw new AcmeError(
-      'refused',
-      'acme_directory is invalid; run serfnode host set acme_directory=URL',
-    )
+    throw new AcmeError('refused', 'acme_directory is invalid', {
+      steps: [{ text: 'run', command: 'serfnode host set acme_directory=URL' }],
+    })
   if (name.startsWith('*.') && !dns)
     throw new AcmeError(
       'refused',

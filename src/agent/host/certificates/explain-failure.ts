@@ -1,7 +1,9 @@
 // Turns the error of an order into its cause and the next step. Pure.
+
 import { AcmeError, isSecondaryValidation } from '../../../drivers/acme/errors.ts'
 import { describeError } from '../../../lib/errors.ts'
 import { isAddress, normalizeIp } from '../../../lib/ip.ts'
+import type { NextStep } from '../../../lib/steps.ts'
 import { HOUR_MS } from '../../../policies/certificates/limits.ts'
 import type { FailedOrder } from '../../../policies/certificates/order-records.ts'
 import type { HostProxy } from '../../../scheduler/ingress/proxies.ts'
@@ -26,8 +28,10 @@ type HostFacts = Pick<HostProxy, 'name' | 'state'> & {
 export const explainFailure = (error: unknown, facts: FailureFacts): FailedOrder => {
   if (!(error instanceof AcmeError)) return { reason: describeError(error) }
   const cause = findCause(error, facts)
+  const steps = [...error.steps, ...listSettingSteps(error)]
   return {
     reason: cause ? `${cause} (${error.message})` : error.message,
+    ...(steps.length > 0 && { steps }),
     retryAfterMs: error.facts.retryAfterMs ?? (isRateLimit(error) ? HOUR_MS : undefined),
   }
 }
@@ -41,16 +45,22 @@ const findCause = (error: AcmeError, facts: FailureFacts): string | undefined =>
     return 'a rate limit of the authority is reached; the hosts wait until it ends'
   if (type === 'caa')
     return `a CAA record of ${name} or a parent domain forbids this authority; allow it there`
-  if (type === 'invalidContact')
-    return 'the authority refuses acme_email; run serfnode host set acme_email=ADDRESS'
+  if (type === 'invalidContact') return 'the authority refuses acme_email'
   if (type === 'externalAccountRequired')
     return 'external account binding is not supported; choose another acme_directory'
-  if (code === 'untrusted')
-    return `${orderer} cannot verify the authority; check its clock, or run serfnode host set acme_ca=FILE`
+  if (code === 'untrusted') return `${orderer} cannot verify the authority`
   if (code === 'unreachable')
     return `${orderer} cannot reach the authority; check acme_directory and its outgoing connections`
   if (code === 'bad-answer') return 'check acme_directory'
   return code === 'validation' ? explainValidation(error, facts) : undefined
+}
+
+const listSettingSteps = ({ code, facts }: AcmeError): NextStep[] => {
+  if (facts.type === 'invalidContact')
+    return [{ text: 'run', command: 'serfnode host set acme_email=ADDRESS' }]
+  return code === 'untrusted'
+    ? [{ text: 'check its clock, or run', command: 'serfnode host set acme_ca=FILE' }]
+    : []
 }
 
 const MAX_ADDRESSES = 6
@@ -95,7 +105,7 @@ const describeTarget = (
   if (host.state === 'unreachable')
     return { text: `${text}, which is down`, step: 'start it, or remove its DNS record' }
   if (host.state === 'current' || host.state === 'outdated') return { text }
-  return { text: `${text}, whose proxy does not work`, step: 'see serfnode ingress' }
+  return { text: `${text}, whose proxy does not work`, step: 'repair that proxy first' }
 }
 
 /** A login is `[USER@]HOST[:PORT]`. One with a name is of no use, since that may be the site's own. */

@@ -1,6 +1,7 @@
 import { AcmeError } from '../../../drivers/acme/errors.ts'
 import type { PolicyContext } from '../../../host/policies/policy-context.ts'
 import { describeError } from '../../../lib/errors.ts'
+import { formatReason } from '../../../lib/steps.ts'
 import {
   type CertificateOrder,
   createCertifier,
@@ -45,7 +46,7 @@ export const createHostCertificates = (context: PolicyContext) => {
     const result = await issue(order).catch((error: unknown) => explain(order.name, error))
     if (signal.aborted) return
     if ('reason' in result)
-      log.warn({ ...facts, error: result.reason }, 'could not get a certificate')
+      log.warn({ ...facts, error: formatReason(result) }, 'could not get a certificate')
     else
       log.info({ ...facts, expires: new Date(result.notAfter).toISOString() }, 'got a certificate')
     order.finish(result)

@@ -1,6 +1,7 @@
 import { parsePortConflict } from '../../../drivers/docker/diagnose.ts'
 import { createWaker, runTogether } from '../../../lib/async.ts'
 import { describeError } from '../../../lib/errors.ts'
+import type { Advice } from '../../../lib/steps.ts'
 import { removeRelays } from '../../../network/advertise/relay/relay.ts'
 import type { RelaySpec } from '../../../network/advertise/relay/relay-container.ts'
 import { superviseRelay } from '../../../network/advertise/relay/supervise-relay.ts'
@@ -15,7 +16,7 @@ import type { HostContext } from '../host-context.ts'
 export const publishApiPorts = async (
   { node: { boot, isAgentRestart, log }, engine, net }: HostContext,
   ports: readonly HostPort[],
-  onRelay: (api: string, problem: string | undefined) => void,
+  onRelay: (api: string, problem: Advice | undefined) => void,
   stop: AbortSignal,
 ): Promise<void> => {
   const toRelaySpec = async ({ api, port, ...address }: HostPort): Promise<RelaySpec> => {
@@ -60,7 +61,15 @@ export const publishApiPorts = async (
   await runTogether(stop, ports.map(publishPort))
 }
 
-const describeRelayFailure = ({ api, port }: HostPort, error: unknown): string =>
+const describeRelayFailure = ({ api, port }: HostPort, error: unknown): Advice =>
   parsePortConflict(error)
-    ? `port ${port} is taken by another program; free it, or choose another port: serfnode host set ${api}_publish=PORT`
-    : `port ${port} of ${api}_publish is not published: ${describeError(error)}`
+    ? {
+        text: `port ${port} is taken by another program`,
+        steps: [
+          {
+            text: 'free it, or choose another port',
+            command: `serfnode host set ${api}_publish=PORT`,
+          },
+        ],
+      }
+    : { text: `port ${port} of ${api}_publish is not published: ${describeError(error)}` }

@@ -35,7 +35,7 @@ export const withSharedSettings = async (
   const overridden = HOST_SETTING_NAMES.filter((name) => stored[name] && env[settingVariable(name)])
   const problems = overridden.map(
     (name) =>
-      `${name} of serfnode host set is ignored, because the node's container has ${settingVariable(name)}`,
+      `${name} of host set is ignored, because the node's container has ${settingVariable(name)}`,
   )
   const effective: HostSettings = Object.fromEntries(
     Object.entries(stored).filter(([name]) => !overridden.some((each) => each === name)),
@@ -51,7 +51,7 @@ export const withSharedSettings = async (
     return { ...loaded, shared: { stored, effective, problems } }
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error
-    const problem = `the settings of serfnode host set are ignored: ${error.message}`
+    const problem = `the settings of host set are ignored: ${error.message}`
     return { ...own, shared: { stored, effective: {}, problems: [problem] } }
   }
 }

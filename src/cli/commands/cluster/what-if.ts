@@ -1,25 +1,30 @@
 import type { HostClient } from '../../../connect/api/host-client.ts'
+import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { requireHost } from '../../../connect/nodes/find-host.ts'
+import { formatSteps } from '../../../lib/steps.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
-import type { Screen } from '../../../lib/terminal/screen.ts'
 import { findMoves, printMoves } from '../../../operations/hosts/follow-moves.ts'
+import { toRiskPrefixes } from '../../../operations/hosts/report-risks.ts'
 import { describeRisks, formatAllRisks } from '../../../views/text/describe-risks.ts'
 import { replicaHostName, replicaName } from '../../../views/text/replica-labels.ts'
-import { defineCommand, jsonOption, listOption } from '../../command.ts'
+import { type CommandContext, defineCommand, jsonOption, listOption } from '../../command.ts'
 
 type WhatIfCommandOptions = { kill?: string[]; json?: boolean }
 
-const printRisks = async (host: HostClient, json: boolean | undefined, out: Screen) => {
+const printRisks = async (host: HostClient, json: boolean | undefined, context: CommandContext) => {
+  const { out } = context
   const { hosts, risks } = await host.get('/v1/risks')
   if (json) {
     const described = risks.map((risk) => {
-      const { reason, advice } = describeRisks([risk])
-      return { ...risk, reason, advice }
+      const { reason, steps } = describeRisks([risk])
+      return { ...risk, reason, advice: formatSteps(steps) }
     })
     out.line(JSON.stringify({ hosts, risks: described }, null, 2))
   } else if (hosts < 2)
-    out.line('all services stop with the only host; to add another: serfnode host add')
-  else for (const line of formatAllRisks(risks)) out.line(printable(line))
+    out.line(
+      `all services stop with the only host; to add another: ${commandPrefix(context)} host add`,
+    )
+  else for (const line of formatAllRisks(risks, toRiskPrefixes(context))) out.line(printable(line))
 }
 
 export const whatIf = defineCommand<WhatIfCommandOptions>({
@@ -36,14 +41,16 @@ export const whatIf = defineCommand<WhatIfCommandOptions>({
   run: async ({ kill = [], json }, context) => {
     const host = await requireHost(context)
     if (kill.length === 0) {
-      await printRisks(host, json, context.out)
+      await printRisks(host, json, context)
       return 0
     }
     const [before, after] = await Promise.all([host.hosts(), host.hosts({ without: kill.join() })])
     const moves = findMoves(before, after).map(({ replica, from }) => ({
       replica: replicaName(replica),
       from,
-      ...(replica.stuck ? { stuck: replica.stuck } : { to: replicaHostName(after, replica) }),
+      ...(replica.stuck
+        ? { stuck: replica.stuck, steps: replica.steps }
+        : { to: replicaHostName(after, replica) }),
     }))
     if (json) context.out.line(JSON.stringify(moves, null, 2))
     else printMoves(before, after, context)

@@ -1,7 +1,8 @@
 import type { ApiBody } from '../../../api/schema/components.ts'
+import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { requireHost } from '../../../connect/nodes/find-host.ts'
 import { CommandError } from '../../../lib/command-error.ts'
-import { listStepLines } from '../../../lib/steps.ts'
+import { formatStep, listStepLines } from '../../../lib/steps.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import type { Screen } from '../../../lib/terminal/screen.ts'
 import { formatAge } from '../../../spec/units.ts'
@@ -10,16 +11,22 @@ import { formatProblemLine } from '../../output/problems.ts'
 
 type AlertsView = ApiBody<'Alerts'>
 
-const SETUP_HINT =
-  'add x-serfnode.alerts to a Compose file, as docs/operate/alerts.md shows, and run: serfnode up'
+const SET_UP = {
+  text: 'add x-serfnode.alerts to a Compose file, as docs/operate/alerts.md shows, and run',
+  command: 'serfnode up',
+}
 
-const describeAlert = (alert: AlertsView['alerts'][number], out: Screen): string[] => {
+const describeAlert = (
+  alert: AlertsView['alerts'][number],
+  out: Screen,
+  prefix: string,
+): string[] => {
   const { state, title, detail, symptoms, sent } = alert
   if (state === 'resolving') return [printable(`resolving: ${title}`)]
   const details = [
     detail,
     ...symptoms.map((each) => [each.summary, each.detail].filter(Boolean).join(': ')),
-    ...listStepLines(alert),
+    ...listStepLines(alert, prefix),
     sent ? `sent ${formatAge(Date.now() - Date.parse(sent))} ago` : 'not sent',
   ]
   return [
@@ -46,9 +53,10 @@ export const alertsLs = defineCommand<{ json?: boolean }>({
       out.line(JSON.stringify({ alerts, receivers }, null, 2))
       return 0
     }
-    for (const line of alerts.flatMap((alert) => describeAlert(alert, out))) out.line(line)
+    const prefix = commandPrefix(context)
+    for (const line of alerts.flatMap((alert) => describeAlert(alert, out, prefix))) out.line(line)
     if (alerts.length === 0) out.line('no alert is open')
-    if (receivers.length === 0) err.line(`alerts are sent nowhere; ${SETUP_HINT}`)
+    if (receivers.length === 0) err.line(`alerts are sent nowhere; ${formatStep(SET_UP, prefix)}`)
     for (const receiver of receivers) {
       const failure = receiver.error ? `; the last attempt failed, ${receiver.error}` : ''
       out.line(printable(`receiver: ${receiverName(receiver)}${failure}`))
@@ -69,7 +77,7 @@ export const alertsTest = defineCommand<{ json?: boolean }>({
     const { receivers } = await (await requireHost(context)).post('/v1/alerts/test')
     if (receivers.length === 0)
       throw new CommandError('not-found', 'no project has a receiver of alerts', {
-        hint: SETUP_HINT,
+        hint: [SET_UP],
       })
     if (json) context.out.line(JSON.stringify(receivers, null, 2))
     else

@@ -120,7 +120,7 @@ export const events = defineCommand<EventsCommandOptions>({
     }
     if (batches === 0 && !options.follow) {
       throw new CommandError('not-found', 'this node has no event history yet', {
-        hint: 'its agent has not started yet; see why with: serfnode logs',
+        hint: [{ text: 'its agent has not started yet; see why with', command: 'serfnode logs' }],
       })
     }
     return signal.aborted ? 130 : 0

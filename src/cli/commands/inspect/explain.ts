@@ -1,6 +1,7 @@
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { requireHost } from '../../../connect/nodes/find-host.ts'
 import { CommandError } from '../../../lib/command-error.ts'
+import { formatAdvice } from '../../../lib/steps.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { currentProjectName, matchReplicas } from '../../../operations/containers/replicas.ts'
 import { formatAge } from '../../../spec/units.ts'
@@ -47,9 +48,9 @@ const explainAutoscaler = (autoscaler: AutoscalerView): string[] => {
   ]
 }
 
-const explainJob = (job: JobView, nowMs: number): string[] => [
+const explainJob = (job: JobView, nowMs: number, prefix: string): string[] => [
   `${jobName(job)}: scheduled at ${job.schedule}; next run: ${describeNextRun(job, nowMs)}`,
-  ...(job.obstacle ? [`  ${job.obstacle}`] : []),
+  ...(job.obstacle ? [`  ${formatAdvice({ text: job.obstacle, steps: job.steps }, prefix)}`] : []),
 ]
 
 export const explain = defineCommand<ExplainCommandOptions>({
@@ -87,7 +88,7 @@ export const explain = defineCommand<ExplainCommandOptions>({
       const prefix = commandPrefix(context)
       const lines = matches.flatMap((each) => {
         if ('number' in each) return explainReplica(each, machines, Date.now(), prefix)
-        return 'steps' in each ? explainAutoscaler(each) : explainJob(each, Date.now())
+        return 'metric' in each ? explainAutoscaler(each) : explainJob(each, Date.now(), prefix)
       })
       for (const line of lines) context.out.line(printable(line))
     }

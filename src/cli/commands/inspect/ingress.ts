@@ -1,3 +1,4 @@
+import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { requireHost } from '../../../connect/nodes/find-host.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
@@ -24,8 +25,11 @@ export const ingressLs = defineCommand<{ json?: boolean }>({
     const { out, err } = context
     const { urls, proxies } = await readIngress(context)
     if (json) out.line(JSON.stringify({ urls, proxies }, null, 2))
-    else if (urls.length > 0) out.write(renderUrls({ urls, proxies }, out))
-    else err.line('no service has a URL; add x-serfnode.ingress to one, and run: serfnode up')
+    else if (urls.length > 0) out.write(renderUrls({ urls, proxies }, out, commandPrefix(context)))
+    else
+      err.line(
+        `no service has a URL; add x-serfnode.ingress to one, and run: ${commandPrefix(context)} up`,
+      )
     return 0
   },
 })
@@ -42,7 +46,12 @@ export const ingressRoot = defineCommand<{ json?: boolean }>({
     const { root } = await readIngress(context)
     if (!root)
       throw new CommandError('not-found', 'no URL has a certificate of the local authority', {
-        hint: 'it signs names such as shop.localhost, unless acme_directory is set; see: serfnode ingress',
+        hint: [
+          {
+            text: 'it signs names such as shop.localhost, unless acme_directory is set; see',
+            command: 'serfnode ingress',
+          },
+        ],
       })
     if (json) context.out.line(JSON.stringify({ root }, null, 2))
     else for (const line of root.trim().split('\n')) context.out.line(printable(line))

@@ -9,6 +9,7 @@ import { serveDashboard } from '../../../dashboard/server/serve-dashboard.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { untilAborted } from '../../../lib/time.ts'
+import { toRiskPrefixes } from '../../../operations/hosts/report-risks.ts'
 import { findInstalledFile } from '../../../operations/installed-files.ts'
 import { defineCommand, nodeOption, option } from '../../command.ts'
 import { parseListenAddress } from '../../options/listen-address.ts'
@@ -69,6 +70,7 @@ export const open = defineCommand<OpenCommandOptions>({
       certificate,
       mayControl: control,
       commandPrefix: commandPrefix(context),
+      prefixAfterLoss: toRiskPrefixes(context).afterLoss,
       onAction,
       signal,
     }).catch((cause: unknown) => {

@@ -1,3 +1,4 @@
+import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { warnOfPartialView } from '../../../connect/engine/cluster-engines.ts'
 import { HOST_ROLE } from '../../../connect/nodes/nodes.ts'
 import {
@@ -15,7 +16,7 @@ import {
 } from '../../command.ts'
 import { refusingOptions } from '../../compose/unsupported.ts'
 import { runInNode } from '../../forward/run-in-node.ts'
-import { NO_NODE, renderNodes } from '../../output/node-table.ts'
+import { describeNoNode, renderNodes } from '../../output/node-table.ts'
 
 type PsCommandOptions = { node?: string; cluster?: boolean; services?: boolean; json?: boolean }
 
@@ -35,7 +36,7 @@ const printCluster = async (
     const { renderCluster } = await import('../../output/cluster-table.ts')
     const { fetchMachines } = await import('../../../operations/inspect/fetch-machines.ts')
     const named = withMachines(await fetchMachines(context), nodes).sort(byHostAndName)
-    context.out.write(renderCluster(named, context.out, Date.now()))
+    context.out.write(renderCluster(named, context.out, Date.now(), commandPrefix(context)))
   }
   return 0
 }
@@ -84,8 +85,16 @@ export const ps = defineCommand<PsCommandOptions>({
     const outage = node === undefined && (await findHostOutage(nodes, context))
     if (outage) warnOfPartialView(outage, context)
     if (json) context.out.line(JSON.stringify(nodes, null, 2))
-    else if (nodes.length === 0) context.err.line(NO_NODE)
-    else context.out.write(renderNodes(await nameMachines(nodes, context), context.out, Date.now()))
+    else if (nodes.length === 0) context.err.line(describeNoNode(commandPrefix(context)))
+    else
+      context.out.write(
+        renderNodes(
+          await nameMachines(nodes, context),
+          context.out,
+          Date.now(),
+          commandPrefix(context),
+        ),
+      )
     return 0
   },
 })

@@ -1,4 +1,5 @@
 import { createMemberClient } from '../../../connect/api/agent-client.ts'
+import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { isLocalNode } from '../../../connect/nodes/local-node.ts'
 import { collectNodeReport, type NodeReport } from '../../../operations/inspect/collect-report.ts'
 import { fetchMachinesForReport } from '../../../operations/inspect/fetch-machines.ts'
@@ -45,7 +46,10 @@ export const status = defineCommand<StatusCommandOptions>({
     const report = await fetchReport(node, context)
     const machines = await fetchMachinesForReport(report, context)
     if (json) context.out.line(JSON.stringify({ ...report, problems: machines.problems }, null, 2))
-    else context.out.write(renderReport(report, context.out, Date.now(), machines))
+    else
+      context.out.write(
+        renderReport(report, context.out, Date.now(), machines, commandPrefix(context)),
+      )
     return 0
   },
 })

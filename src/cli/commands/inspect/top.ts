@@ -1,4 +1,5 @@
 import { once } from 'node:events'
+import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { createWaker } from '../../../lib/async.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { describeError } from '../../../lib/errors.ts'
@@ -13,7 +14,7 @@ import { captureInNode } from '../../forward/run-in-node.ts'
 import { parseDurationOption } from '../../input/duration.ts'
 import { withFullScreen } from '../../output/full-screen.ts'
 import { renderReport } from '../../output/node-report.ts'
-import { NO_NODE, renderNodes } from '../../output/node-table.ts'
+import { describeNoNode, renderNodes } from '../../output/node-table.ts'
 
 type TopCommandOptions = { node?: string; interval: number }
 
@@ -25,13 +26,16 @@ const renderSnapshot = async (
   if (context.inNode && name === undefined) {
     const report = await collectNodeReport(context)
     const machines = await fetchMachinesForReport(report, context)
-    return renderReport(report, context.out, Date.now(), machines)
+    return renderReport(report, context.out, Date.now(), machines, commandPrefix(context))
   }
   const docker = await context.docker()
   const node = await findSingleNode(docker, name)
   if (node) return captureInNode(docker, node, ['status'], context)
   const nodes = await withHostNames(docker, await listNodeViews(docker))
-  return nodes.length === 0 ? NO_NODE : renderNodes(nodes, context.out, Date.now())
+  const prefix = commandPrefix(context)
+  return nodes.length === 0
+    ? describeNoNode(prefix)
+    : renderNodes(nodes, context.out, Date.now(), prefix)
 }
 
 /** The displayed text, when it was read, and the error that prevented a refresh. */
@@ -79,7 +83,9 @@ export const top = defineCommand<TopCommandOptions>({
     const { out } = context
     if (!out.isTty) {
       throw new CommandError('usage', 'top needs a terminal', {
-        hint: 'with docker exec, add -it; in a script, use serfnode status or serfnode ps',
+        hint: [
+          { text: 'with docker exec, add -it; in a script, use ps or', command: 'serfnode status' },
+        ],
       })
     }
     // An unknown name fails here at once; a node that disappears later is waited for.

@@ -1,5 +1,6 @@
 // How a member that the coordinator did not reach gets to the cluster's current secret.
 
+import { formatStep } from '../../../lib/steps.ts'
 import { ClusterError } from '../../cluster-error.ts'
 import { seedPeerAddress } from '../../keys/absent-nodes.ts'
 import type { PeerAddress } from '../../rpc/peer-client.ts'
@@ -94,6 +95,10 @@ export const rejoinWithToken = async (
   await store.update((state) => ({ next: adoptSecret(state, later) }))
 }
 
-const NEW_TOKEN = 'print the current one on a member that has the new secret: serfnode token'
+const NEW_TOKEN = formatStep({
+  text: 'print the current one on a member that has the new secret',
+  command: 'serfnode token',
+  is_local: true,
+})
 const OTHER_CLUSTER =
   'that token belongs to another cluster; to move this node there, create it again with the token'

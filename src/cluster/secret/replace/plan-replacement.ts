@@ -1,5 +1,6 @@
 // Decides who gets a new secret, from what the members answered to a survey.
 
+import type { NextStep } from '../../../lib/steps.ts'
 import { ClusterError } from '../../cluster-error.ts'
 import type { Candidate } from './candidates.ts'
 import type { HostRoster, SecretReply } from './messages.ts'
@@ -133,6 +134,8 @@ const assertUpToDate = (outdated: readonly string[]): void => {
   )
 }
 
+const SEE_STATUS = { text: 'see there', command: 'serfnode status', is_local: true }
+
 const assertReady = (
   staying: readonly SurveyedMember[],
   nameOf: (member: Candidate) => string,
@@ -148,13 +151,15 @@ const assertReady = (
   const switching = staying.filter((member) => replyOf(member)?.is_switching)
   if (switching.length > 0) {
     throw notReady(
-      `these members have not finished the last replacement: ${listNames(switching.map(nameOf))}; see there: serfnode status`,
+      `these members have not finished the last replacement: ${listNames(switching.map(nameOf))}`,
+      SEE_STATUS,
     )
   }
   const starting = staying.filter((member) => replyOf(member)?.is_starting)
   if (starting.length > 0) {
     throw notReady(
-      `these hosts do not run services yet: ${listNames(starting.map(nameOf))}; see there: serfnode status, or leave them out with --exclude`,
+      `these hosts do not run services yet: ${listNames(starting.map(nameOf))}; wait, or leave them out with --exclude`,
+      SEE_STATUS,
     )
   }
 }
@@ -178,5 +183,5 @@ export const listNames = (names: readonly string[]): string => {
 
 export const refusal = (reason: string): ClusterError => new ClusterError('conflict', reason)
 
-export const notReady = (reason: string): ClusterError =>
-  new ClusterError('keys', reason, { retryable: true })
+export const notReady = (reason: string, ...steps: NextStep[]): ClusterError =>
+  new ClusterError('keys', reason, { retryable: true, steps })

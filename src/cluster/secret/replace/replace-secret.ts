@@ -113,7 +113,8 @@ const surveyMembers = async (
   { self, host, candidates, send }: ReplaceSecretOptions,
 ): Promise<SurveyedMember[]> => {
   const members = candidates()
-  if (!members) throw notReady('serf is not running on this node; see: serfnode status')
+  if (!members)
+    throw notReady('serf is not running on this node', { text: 'see', command: 'serfnode status' })
   const request = { cluster, member: self, host }
   return Promise.all(
     members.map(async (member) => ({

@@ -4,6 +4,7 @@
 import { createWaker } from '../../../lib/async.ts'
 import { describeError } from '../../../lib/errors.ts'
 import type { Logger } from '../../../lib/log.ts'
+import { type Advice, formatAdvice } from '../../../lib/steps.ts'
 import { monotonicNow } from '../../../lib/time.ts'
 import type { PeerAddress } from '../../rpc/peer-client.ts'
 import type { SecretStore } from '../secret-store.ts'
@@ -15,16 +16,28 @@ type SecretWatcherOptions = Pick<CatchUpOptions, 'ask'> & {
   /** The secrets of the other nodes on the engine. */
   neighbours(): Promise<readonly SecretState[]>
   /** Called with undefined when the problem is resolved. */
-  onProblem(problem: string | undefined): void
+  onProblem(problem: Advice | undefined): void
   log: Logger
   signal: AbortSignal
   now?: () => number
 }
 
-export const LEFT_BEHIND_MESSAGE =
-  'the secret of the cluster was replaced without this node, which is cut off; to come back, print the new token on a member with: serfnode token > FILE, and run here: serfnode keys rejoin < FILE'
-const INTERRUPTED_MESSAGE =
-  'a replacement of the secret was interrupted; to finish it: serfnode keys replace-secret'
+export const LEFT_BEHIND_MESSAGE = formatAdvice({
+  text: 'the secret of the cluster was replaced without this node, which is cut off',
+  steps: [
+    {
+      text: 'to come back, print the new token on a member with',
+      command: 'serfnode token > FILE',
+      is_local: true,
+    },
+    { text: 'then run here', command: 'serfnode keys rejoin < FILE', is_local: true },
+  ],
+})
+const LEFT_BEHIND: Advice = { text: LEFT_BEHIND_MESSAGE }
+const INTERRUPTED: Advice = {
+  text: 'a replacement of the secret was interrupted',
+  steps: [{ text: 'to finish it', command: 'serfnode keys replace-secret' }],
+}
 
 /** Faster than Serf and the scheduler give up on members that have switched. */
 const POLL_MS = 1_000
@@ -42,7 +55,7 @@ export const createSecretWatcher = (options: SecretWatcherOptions) => {
   let refusal: { address: PeerAddress; secret: Buffer; at: number } | undefined
   let acceptedAt: number | undefined
   let neighboursDueAt = Number.NEGATIVE_INFINITY
-  let reported: string | undefined
+  let reported: Advice | undefined
 
   const currentRefusal = () =>
     refusal?.secret.equals(store().current().secret) && now() - refusal.at < REFUSAL_TTL_MS
@@ -65,16 +78,16 @@ export const createSecretWatcher = (options: SecretWatcherOptions) => {
   }
 
   /** `tried` is the refusal from before the last attempt to catch up. */
-  const findProblem = (tried: typeof refusal): string | undefined => {
+  const findProblem = (tried: typeof refusal): Advice | undefined => {
     acceptedAt = store().current().accepted && (acceptedAt ?? now())
-    if (tried && currentRefusal()) return LEFT_BEHIND_MESSAGE
+    if (tried && currentRefusal()) return LEFT_BEHIND
     const isInterrupted = acceptedAt !== undefined && now() - acceptedAt > INTERRUPTED_AFTER_MS
-    return isInterrupted ? INTERRUPTED_MESSAGE : undefined
+    return isInterrupted ? INTERRUPTED : undefined
   }
 
   return {
     wake: wake.now,
-    isLeftBehind: (): boolean => reported === LEFT_BEHIND_MESSAGE,
+    isLeftBehind: (): boolean => reported === LEFT_BEHIND,
     /** Call it when the node at `address` says that this node's secret was replaced. */
     onRetired: (address: PeerAddress): void => {
       const isNews = currentRefusal() === undefined
@@ -90,7 +103,7 @@ export const createSecretWatcher = (options: SecretWatcherOptions) => {
         )
         const problem = findProblem(tried)
         if (problem !== reported) options.onProblem(problem)
-        if (problem !== reported && problem) log.warn({}, problem)
+        if (problem !== reported && problem) log.warn({}, formatAdvice(problem))
         reported = problem
         await wake.next(
           problem ? SLOW_POLL_MS : acceptedAt === undefined ? IDLE_MS : POLL_MS,

@@ -4,6 +4,7 @@ import { wakeOnDockerEvent } from '../../../drivers/docker/wake-on-event.ts'
 import type { createWaker } from '../../../lib/async.ts'
 import { describeError } from '../../../lib/errors.ts'
 import type { Logger } from '../../../lib/log.ts'
+import { type Advice, formatAdvice } from '../../../lib/steps.ts'
 import { backoffMs, RESYNC_MS } from '../../../lib/time.ts'
 import { ensureRelay, type RelayDocker, removeRelays } from './relay.ts'
 import { ownerLabel, type RelayPurpose, type RelaySpec } from './relay-container.ts'
@@ -17,8 +18,8 @@ type SuperviseRelayOptions = {
   /** Receives the ports of the running relay. */
   onRelay(published: PortMap): void
   /** Receives the reason why there is no relay, and undefined on recovery. */
-  onProblem(problem: string | undefined): void
-  describeFailure?(error: unknown): string
+  onProblem(problem: Advice | undefined): void
+  describeFailure?(error: unknown): Advice
   /** Woken when the node's address may have changed. */
   wake: ReturnType<typeof createWaker>
   log: Logger
@@ -31,7 +32,7 @@ const describeClosedPorts = (error: unknown): string =>
 /** Keeps the node's relay running and up to date until the signal aborts. The relay stays then. */
 export const superviseRelay = async (options: SuperviseRelayOptions): Promise<void> => {
   const { docker, nodeId, purpose, wake, log, signal } = options
-  const { describeFailure = describeClosedPorts } = options
+  const { describeFailure = (error): Advice => ({ text: describeClosedPorts(error) }) } = options
   // A relay that dies is replaced at once.
   const watching = wakeOnDockerEvent({
     docker,
@@ -41,12 +42,12 @@ export const superviseRelay = async (options: SuperviseRelayOptions): Promise<vo
     event: 'die',
     label: `${ownerLabel(purpose)}=${nodeId}`,
   })
-  let problem: string | undefined
-  const report = (next: string | undefined): void => {
-    if (next === problem) return
+  let problem: Advice | undefined
+  const report = (next: Advice | undefined): void => {
+    if (next?.text === problem?.text) return
     problem = next
     options.onProblem(next)
-    if (next !== undefined) log.warn({}, next)
+    if (next !== undefined) log.warn({}, formatAdvice(next))
     else log.info({}, 'the relay container runs again')
   }
   for (let failures = 0; !signal.aborted; ) {

@@ -1,5 +1,7 @@
 // The last step of `up`: a URL counts only once the proxies have confirmed it.
+
 import type { HostClient } from '../../../connect/api/host-client.ts'
+import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { createProgress } from '../../../lib/terminal/progress.ts'
@@ -14,9 +16,9 @@ import type {
 } from '../../../views/ingress-view.ts'
 import { formatList, formatUtc } from '../../../views/text/format.ts'
 import {
-  describeOrderFailure,
   describeProxy,
   formatCertificate,
+  formatOrderFailure,
 } from '../../../views/text/url-texts.ts'
 import type { OperationContext } from '../../context.ts'
 
@@ -49,7 +51,7 @@ type UrlRequest = {
   before?: IngressView | undefined
 }
 
-type WaitContext = Pick<OperationContext, 'err' | 'signal'>
+type WaitContext = Pick<OperationContext, 'err' | 'signal' | 'engine'>
 
 /** Resolves to the URLs of the services. Throws CommandError if a live host does not serve them. */
 export const awaitUrls = async (
@@ -70,7 +72,8 @@ export const awaitUrls = async (
   const failed = last.proxies.filter(hasFailed)
   if (failed.length > 0) throw toProxyError(project, failed)
   assertNotTaken(last.urls)
-  for (const warning of listWarnings(last, request.before)) warn(context.err, printable(warning))
+  for (const warning of listWarnings(last, request.before, commandPrefix(context)))
+    warn(context.err, printable(warning))
   return last.urls
 }
 
@@ -146,7 +149,12 @@ const toProxyError = (project: string, proxies: readonly ProxyView[]): CommandEr
       `${project} runs, but its routes are not in effect on every host`,
       ...proxies.map(describeProxy),
     ].join('\n'),
-    { hint: `the hosts keep trying; see: serfnode ingress, and: serfnode logs ${INGRESS_PROJECT}` },
+    {
+      hint: [
+        { text: 'the hosts keep trying; see', command: 'serfnode ingress' },
+        { text: 'and', command: `serfnode logs ${INGRESS_PROJECT}` },
+      ],
+    },
   )
 
 /** Two `up`s on different hosts can both be accepted. */
@@ -156,28 +164,37 @@ const assertNotTaken = (urls: readonly UrlView[]): void => {
   )
   if (lines.length === 0) return
   throw new CommandError('conflict', lines.join('\n'), {
-    hint: 'remove the URL from one of the two services, then: serfnode up',
+    hint: [{ text: 'remove the URL from one of the two services, then', command: 'serfnode up' }],
   })
 }
 
-const listWarnings = ({ urls, proxies }: IngressView, before?: IngressView): Set<string> =>
+const listWarnings = (
+  { urls, proxies }: IngressView,
+  before: IngressView | undefined,
+  prefix: string,
+): Set<string> =>
   new Set([
     ...proxies.filter(({ state }) => state !== 'current').map(describeProxy),
     ...urls.flatMap(({ name, certificate }) => {
       if (!certificate || (certificate.state === 'valid' && !certificate.failure)) return []
       const earlier = before?.urls.find((url) => url.name === name)?.certificate
-      const failure = describeOrder(certificate, earlier) ?? 'see: serfnode ingress'
+      const failure = describeOrder(certificate, earlier, prefix)
       return `${name}: ${formatCertificate(certificate)}; ${failure}`
     }),
   ])
 
 /** A failure from before this `up` is not its result. */
-const describeOrder = (certificate: CertificateView, earlier: CertificateView | undefined) => {
+const describeOrder = (
+  certificate: CertificateView,
+  earlier: CertificateView | undefined,
+  prefix: string,
+) => {
   const { failure } = certificate
-  if (!failure) return undefined
-  if (failure.retry === 'running') return 'a new order is under way; see: serfnode ingress'
+  const see = `see: ${prefix} ingress`
+  if (!failure) return see
+  if (failure.retry === 'running') return `a new order is under way; ${see}`
   // An older node repeats no order for an `up`.
   if (!failure.retry && failure.count !== earlier?.failure?.count)
-    return describeOrderFailure(certificate)
-  return `no new order before ${formatUtc(failure.next_attempt)}, to stay within the authority's limits; the hosts make it by themselves; for the earlier failure, see: serfnode ingress`
+    return formatOrderFailure(certificate, prefix)
+  return `no new order before ${formatUtc(failure.next_attempt)}, to stay within the authority's limits; the hosts make it by themselves; for the earlier failure, ${see}`
 }

@@ -69,7 +69,7 @@ describe('a node whose key is refused as replaced', () => {
       store: () => store,
       ask: member(second),
       neighbours: async () => neighbours,
-      onProblem: (problem) => problems.push(problem),
+      onProblem: (problem) => problems.push(problem?.text),
       log: recordingLogger(),
       signal: stop.signal,
     })

@@ -127,7 +127,7 @@ describe('a replacement', () => {
     for (const answer of answers) {
       assert.throws(() => plan([node('web'), node('db', { answer })]), {
         retryable: true,
-        message: /: db;/,
+        message: /: db(;|$)/,
       })
     }
   })
