@@ -53,10 +53,10 @@ export const ps = defineCommand<PsCommandOptions>({
     option('-a, --all', 'changes nothing: what is stopped is always listed'),
     jsonOption(),
     ...refusingOptions({
-      '-q, --quiet': 'for the ids of containers use: serfnode compose ps -q',
-      '--format <format>': 'use --json, or: serfnode compose ps --format',
-      '--status <state>': 'use: serfnode compose ps --status',
-      '--filter <filter>': 'use: serfnode compose ps --filter',
+      '-q, --quiet': 'for the ids of containers use: compose ps -q',
+      '--format <format>': 'use --json, or: compose ps --format',
+      '--status <state>': 'use: compose ps --status',
+      '--filter <filter>': 'use: compose ps --filter',
     }),
   ],
   examples: [
