@@ -4,8 +4,12 @@ import { CommandError } from '../lib/command-error.ts'
 import { readFileIfExists } from '../lib/files.ts'
 import type { ConnectContext } from './context.ts'
 
-const SERF_DOWN_HINT =
-  'serf may still be starting, or the node is waiting for the token of its cluster; see: serfnode logs'
+const SERF_DOWN_HINT = [
+  {
+    text: 'serf may still be starting, or the node is waiting for the token of its cluster; see',
+    command: 'serfnode logs',
+  },
+]
 
 /** What the local node recorded about itself at startup; empty if it has not got that far. */
 export const readBootFile = async (

@@ -10,7 +10,7 @@ const HINTS_BY_CODE: Record<string, string> = {
     'start Docker, or choose another engine with DOCKER_HOST or: serfnode --host ssh://USER@HOST; for a cluster, add -c NAME from serfnode context ls; to make one: serfnode host add --new NAME USER@HOST',
   'DockerError denied': 'run this as root, or let the user use Docker: usermod -aG docker USER',
   'DockerError timeout':
-    'the Docker engine is busy or hangs; check it with: docker info; in a cluster, serfnode ps on another host shows what still runs here',
+    'the Docker engine is busy or hangs; check it with: docker info; in a cluster, ps on another host shows what still runs here',
 }
 
 const findHint = (error: unknown, prefix: string | undefined): string | undefined => {

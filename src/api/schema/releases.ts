@@ -87,6 +87,7 @@ export const UpPreviewSchema = v.strictObject({
             index: CountSchema,
             key: v.string(),
             message: v.string(),
+            steps: StepsSchema,
           }),
         ),
         'The routes that `up` would refuse, each with the key of the Compose file that has to change.',

@@ -36,14 +36,14 @@ export const COMPOSE_COMMANDS: Readonly<Record<string, CommandLoader>> = {
 }
 
 const withDocker = (command: string): string =>
-  `find the container and its host with serfnode compose ps, and there use: docker ${command}`
+  `find the container and its host with compose ps, and there use: docker ${command}`
 
 /** Each with what to use instead. */
 export const UNSUPPORTED_COMMANDS: Readonly<Record<string, string>> = {
-  attach: 'for the output use: serfnode compose logs -f; for a shell: serfnode compose exec',
+  attach: 'for the output use: compose logs -f; for a shell: compose exec',
   bridge: 'it only converts files, so use the real Compose',
   commit: withDocker('commit CONTAINER'),
   export: withDocker('export CONTAINER'),
   publish: 'it only uploads files, so use the real Compose',
-  watch: 'bind-mount the sources, or after each change use: serfnode compose up -d --build',
+  watch: 'bind-mount the sources, or after each change use: compose up -d --build',
 }

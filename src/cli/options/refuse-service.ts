@@ -42,7 +42,12 @@ export const refuseServiceAsImage = async (
     'usage',
     `${name} is a service of this project, and serfnode run starts nodes`,
     {
-      hint: `for a one-off container use: serfnode compose run --rm ${name} COMMAND`,
+      hint: [
+        {
+          text: 'for a one-off container use',
+          command: `serfnode compose run --rm ${name} COMMAND`,
+        },
+      ],
     },
   )
 }

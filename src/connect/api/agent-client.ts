@@ -1,7 +1,8 @@
 // The clients for a command inside a node, over the control socket.
+
 import { connect } from 'node:net'
 import { join } from 'node:path'
-import type { CommandErrorCode } from '../../lib/command-error.ts'
+import type { CommandErrorCode, Hint } from '../../lib/command-error.ts'
 import type { ConnectContext } from '../context.ts'
 import { createNodeClient, type NodeClient } from './node-client.ts'
 import type { Explanation, RequestFailure } from './node-error.ts'
@@ -24,14 +25,16 @@ const createSocketLink = (runDir: string) =>
 export const createAgentClient = (
   { runDir, signal }: AgentContext,
   operation: string,
-  { hint, timeoutMs = TIMEOUT_MS }: { hint?: string; timeoutMs?: number } = {},
+  { hint, timeoutMs = TIMEOUT_MS }: { hint?: Hint; timeoutMs?: number } = {},
 ): NodeClient => {
   const explain = ({ status, code, detail }: RequestFailure): Explanation => {
     if (status !== 0) return { message: `${operation}: ${detail}`, code: ERROR_CODES[status] }
     if (code !== 'agent-down') return { message: `${operation}: ${detail}`, hint }
     return {
       message: `${operation}: the agent of this node is not running`,
-      hint: 'it restarts by itself within seconds; check with: serfnode status',
+      hint: [
+        { text: 'it restarts by itself within seconds; check with', command: 'serfnode status' },
+      ],
     }
   }
   return createNodeClient(createSocketLink(runDir), { signal, timeoutMs, explain })
@@ -47,14 +50,24 @@ export const createMemberClient = (
     if (status === 0) {
       return {
         message: `query node ${node}: the agent of this node does not answer: ${detail}`,
-        hint: 'only the agent can query other nodes; check it with: serfnode status',
+        hint: [
+          {
+            text: 'only the agent can query other nodes; check it with',
+            command: 'serfnode status',
+          },
+        ],
       }
     }
     return {
       message: `query node ${node}: ${detail}`,
       ...(code === 'no-route' && { code: 'no-node' }),
       ...((status === 502 || status === 504) && {
-        hint: 'to see which nodes are reachable, check the column CHANNEL of: serfnode members',
+        hint: [
+          {
+            text: 'to see which nodes are reachable, check the column CHANNEL of',
+            command: 'serfnode members',
+          },
+        ],
       }),
     }
   }

@@ -3,6 +3,7 @@
 import { hostDisplayState, UNREACHABLE } from '../../cluster/catalog/display-state.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { describeError } from '../../lib/errors.ts'
+import { formatAdvice } from '../../lib/steps.ts'
 import type { HostView } from '../../views/placement-view.ts'
 import type { Machines } from '../../views/text/machines.ts'
 import { createBridgeLink } from '../bridge/bridge.ts'
@@ -10,15 +11,21 @@ import { convertOlderAnswers } from '../legacy/older-node.ts'
 import { createNodeClient } from './node-client.ts'
 import { type Explanation, hasApiCode, type RequestFailure } from './node-error.ts'
 
-const LOST =
-  'the node of this host has restarted or stopped; a change that it had accepted goes on, see: serfnode ps'
+const LOST: Explanation = {
+  message: 'the node of this host has restarted or stopped',
+  steps: [{ text: 'a change that it had accepted goes on, see', command: 'serfnode ps' }],
+}
 
-const SILENT_NODE_HINT =
-  'if its upgrade was interrupted, repeat that command; otherwise see why with: serfnode status'
+const SILENT_NODE_HINT = [
+  {
+    text: 'if its upgrade was interrupted, repeat that command; otherwise see why with',
+    command: 'serfnode status',
+  },
+]
 
 const explain = ({ status, code, detail }: RequestFailure): Explanation => {
   if (status !== 0) return { message: detail }
-  if (code === 'lost') return { message: LOST }
+  if (code === 'lost') return LOST
   return {
     message: `the node of this host does not answer: ${detail}`,
     hint: SILENT_NODE_HINT,
@@ -26,8 +33,14 @@ const explain = ({ status, code, detail }: RequestFailure): Explanation => {
 }
 
 /** For a warning, which has no separate hint. */
-export const describeSilence = (error: unknown): string =>
-  describeError(error) + (hasApiCode(error, 'timeout') ? `; ${SILENT_NODE_HINT}` : '')
+export const describeSilence = (error: unknown, prefix: string): string =>
+  formatAdvice(
+    {
+      text: describeError(error, prefix),
+      steps: hasApiCode(error, 'timeout') ? SILENT_NODE_HINT : [],
+    },
+    prefix,
+  )
 
 /** A host's node answers for all hosts. All clients for the container `id` share one connection. */
 export const createHostClient = (

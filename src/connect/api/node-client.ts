@@ -91,8 +91,11 @@ export const createNodeClient = (
       lastOf(send(path, { method: 'POST', body, timeoutMs })) as Promise<PostRoutes[Path]>,
 
     /** Posts, and yields the lines of the response as they arrive. */
-    follow: <Path extends keyof FollowRoutes>(path: Path, body?: object, query: Query = {}) =>
-      send<FollowRoutes[Path]>(path + toQuery(query), { method: 'POST', body, accept: LINES }),
+    async *follow<Path extends keyof FollowRoutes>(path: Path, body?: object, query: Query = {}) {
+      const request = { method: 'POST', body, accept: LINES } as const
+      for await (const line of send<FollowRoutes[Path]>(path + toQuery(query), request))
+        yield convert?.response(path, line) ?? line
+    },
 
     /** The replaced and failed containers of a host, not yet validated. */
     previousLogs: (query: Query) =>

@@ -16,7 +16,12 @@ export type RequestFailure = {
   reason_code?: string
 }
 
-export type Explanation = { message: string; code?: CommandErrorCode; hint?: Hint }
+export type Explanation = {
+  message: string
+  code?: CommandErrorCode
+  hint?: Hint
+  steps?: readonly NextStep[]
+}
 
 /** A failed request to the API of a node. */
 export class NodeError extends CommandError {
@@ -24,9 +29,11 @@ export class NodeError extends CommandError {
 
   constructor(
     failure: RequestFailure,
-    { message, code = 'failed', hint }: Explanation = { message: failure.detail },
+    { message, code = 'failed', hint, steps = failure.steps }: Explanation = {
+      message: failure.detail,
+    },
   ) {
-    super(code, message, { hint, steps: failure.steps })
+    super(code, message, { hint, steps })
     this.failure = failure
   }
 }

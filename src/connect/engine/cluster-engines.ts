@@ -3,6 +3,7 @@
 import { UNREACHABLE } from '../../cluster/catalog/display-state.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { describeError } from '../../lib/errors.ts'
+import { formatAdvice } from '../../lib/steps.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
@@ -14,6 +15,7 @@ import {
   type HostClient,
   withTimeout,
 } from '../api/host-client.ts'
+import { commandPrefix } from '../clusters/command-prefix.ts'
 import type { ConnectContext } from '../context.ts'
 import { findHostNode, findNodeOutage } from '../nodes/find-host.ts'
 import { connectHostEngine, type HostEngineOptions, isHostReachable } from './host-engines.ts'
@@ -90,7 +92,7 @@ export const connectClusterEngines = async (
   const container = await findHostNode(docker)
   if (!container) return { engines }
   const outage = findNodeOutage(container)
-  if (outage) return partial(outage)
+  if (outage) return partial(formatAdvice(outage, commandPrefix(context)))
   const node = createHostClient(docker, container.Id, signal)
   const client = withTimeout(node, RESPONSE_TIMEOUT_MS)
   try {
@@ -109,7 +111,7 @@ export const connectClusterEngines = async (
     return { engines: toHostEngines(node, placement, options), node, placement }
   } catch (error) {
     signal.throwIfAborted()
-    return partial(describeSilence(error))
+    return partial(describeSilence(error, commandPrefix(context)))
   }
 }
 

@@ -11,14 +11,17 @@ export const tooOldFor =
   (host: string): Explanation & { code: 'conflict' } => ({
     code: 'conflict',
     message: `the Serfnode on this host is too old for ${feature}`,
-    hint: `update ${host} with: serfnode upgrade ${host}`,
+    hint: [{ text: `update ${host} with`, command: `serfnode upgrade ${host}` }],
   })
 
 /** `lack` is what the node does not do: `keeps no history`. */
 export const lacksHistory = (lack: string): Explanation => ({
   code: 'conflict',
   message: `the node of this host is of an older version, and ${lack}`,
-  hint: 'update it with: serfnode upgrade; or run this command on a host that is upgraded',
+  hint: [
+    { text: 'update it with', command: 'serfnode upgrade' },
+    { text: 'or run this command on a host that is upgraded' },
+  ],
 })
 
 const LATER_ROUTES: readonly LaterRoute[] = [
@@ -32,14 +35,15 @@ const LATER_ROUTES: readonly LaterRoute[] = [
     explain: (host) => ({
       code: 'conflict',
       message: `the Serfnode on ${host} is too old for compose run`,
-      hint: `update it with: serfnode upgrade ${host}`,
+      hint: [{ text: 'update it with', command: `serfnode upgrade ${host}` }],
     }),
   },
   {
     path: /^\/v1\/projects\/.*\/files$/,
     since: '1.1.0',
     explain: () => ({
-      message: "this host's Serfnode is too old to change them; apply changes with: serfnode up",
+      message: "this host's Serfnode is too old to change them",
+      steps: [{ text: 'apply changes with', command: 'serfnode up' }],
     }),
   },
   {
@@ -47,7 +51,10 @@ const LATER_ROUTES: readonly LaterRoute[] = [
     since: '1.9.4',
     explain: () => ({
       message: 'the node of this host is too old to list what would stop',
-      hint: 'update it with: serfnode upgrade; or name a host with --kill',
+      hint: [
+        { text: 'update it with', command: 'serfnode upgrade' },
+        { text: 'or name a host with --kill' },
+      ],
     }),
   },
 ]

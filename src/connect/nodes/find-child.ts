@@ -94,7 +94,7 @@ export const chooseChild = (
     'conflict',
     `${name === undefined ? 'no child' : `child ${name}`} of node ${node} is ${name === undefined ? '' : 'not '}running`,
     {
-      hint: `see why with: serfnode status --node ${node}`,
+      hint: [{ text: 'see why with', command: `serfnode status --node ${node}` }],
     },
   )
 }

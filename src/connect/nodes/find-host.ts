@@ -1,6 +1,7 @@
 import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import { CommandError } from '../../lib/command-error.ts'
+import type { Advice, NextStep } from '../../lib/steps.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { createHostClient, type HostClient } from '../api/host-client.ts'
 import type { ConnectContext } from '../context.ts'
@@ -41,20 +42,24 @@ export const requireHostNode = async (docker: Docker, host: string): Promise<Con
 }
 
 /** Why a host's node cannot answer, as far as its container tells. */
-export const findNodeOutage = ({ Name, State }: ContainerInspect): string | undefined => {
+export const findNodeOutage = ({ Name, State }: ContainerInspect): Advice | undefined => {
   const name = Name.slice(1)
+  const is = (state: string, step: NextStep): Advice => ({
+    text: `the node of this host ${state}`,
+    steps: [step],
+  })
   if (State.Status === 'paused')
-    return `the node of this host is paused; resume it: docker unpause ${name}`
+    return is('is paused', { text: 'resume it', command: `docker unpause ${name}` })
   if (State.Restarting)
-    return `the node of this host keeps restarting; see why: serfnode logs ${name}`
+    return is('keeps restarting', { text: 'see why', command: `serfnode logs ${name}` })
   return State.Running
     ? undefined
-    : `the node of this host is stopped; start it: docker start ${name}`
+    : is('is stopped', { text: 'start it', command: `docker start ${name}` })
 }
 
 export const assertNoOutage = (node: ContainerInspect): void => {
   const outage = findNodeOutage(node)
-  if (outage) throw new CommandError('no-node', outage)
+  if (outage) throw new CommandError('no-node', outage.text, outage)
 }
 
 /** A client for this engine's host node; undefined if none is running. */
@@ -70,7 +75,9 @@ export const requireHost = async (context: ConnectContext): Promise<HostClient> 
   const node = await findHostNode(docker)
   if (!node?.State.Running) {
     throw new CommandError('no-node', 'no node runs services on this host', {
-      hint: node ? `start it: docker start ${node.Name.slice(1)}` : 'start some with: serfnode up',
+      hint: node
+        ? `start it: docker start ${node.Name.slice(1)}`
+        : [{ text: 'start some with', command: 'serfnode up' }],
     })
   }
   assertNoOutage(node)

@@ -5,6 +5,7 @@
 import type { Docker } from '../../drivers/docker/client.ts'
 import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
+import type { Hint } from '../../lib/command-error.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { isNodeContainer, LABEL } from '../../runtime/labels.ts'
 import { COMMAND_NAMES } from './command-names.ts'
@@ -254,7 +255,12 @@ export const selectRunningNode = (
     throw new CommandError('no-node', `node ${node.container} is not running (${node.state})`, {
       hint:
         node.state === 'restarting'
-          ? `it keeps exiting and restarting; to see why: serfnode logs ${node.container}`
+          ? [
+              {
+                text: 'it keeps exiting and restarting; to see why',
+                command: `serfnode logs ${node.container}`,
+              },
+            ]
           : `start it: docker ${node.state === 'paused' ? 'unpause' : 'start'} ${node.container}`,
     })
   }
@@ -275,10 +281,15 @@ export const selectRunningNode = (
 }
 
 /** A node and its backup share their state, and must not run together. */
-const adviseStart = (stopped: readonly NodeOnEngine[]): string => {
+const adviseStart = (stopped: readonly NodeOnEngine[]): Hint => {
   if (stopped.length === 0) return START_HINT
   return stopped.some(({ container, containerId }) => container.endsWith(backupSuffix(containerId)))
-    ? 'the replacement of a node was interrupted; repeat its command, such as: serfnode up'
+    ? [
+        {
+          text: 'the replacement of a node was interrupted; repeat its command, such as',
+          command: 'serfnode up',
+        },
+      ]
     : `start one: docker start ${stopped.map(({ container }) => container).join(' ')}`
 }
 

@@ -99,7 +99,7 @@ export const noContainerError = (
 ): CommandError => {
   const container = `${isRunning ? 'running ' : ''}container${index ? ` with index ${index}` : ''}`
   return new CommandError('not-found', `service ${service} has no ${container}`, {
-    hint: 'see its state with: serfnode compose ps -a',
+    hint: [{ text: 'see its state with', command: 'serfnode compose ps -a' }],
   })
 }
 

@@ -110,7 +110,10 @@ export const requireMatch = <Item extends ReplicaIdentity>(
   if (matched.length > 0) return matched
   const known = [...new Set(items.map(({ project, service }) => toServiceKey(project, service)))]
   throw new CommandError('not-found', `no service ${target} is running`, {
-    hint: known.length > 0 ? `known services: ${known.join(', ')}` : 'start some with: serfnode up',
+    hint:
+      known.length > 0
+        ? `known services: ${known.join(', ')}`
+        : [{ text: 'start some with', command: 'serfnode up' }],
   })
 }
 
@@ -131,7 +134,7 @@ export const assertNotWaiting = async (
   throw new CommandError(
     'not-found',
     `${replicaName(waiting)} has no container on a host that is up: ${replicaReason(waiting)}`,
-    { hint: `to see more: serfnode explain ${replicaName(waiting)}` },
+    { hint: [{ text: 'to see more', command: `serfnode explain ${replicaName(waiting)}` }] },
   )
 }
 
@@ -170,5 +173,5 @@ export const selectReplicas = async (
 
 export const notRunningError = (name: string): CommandError =>
   new CommandError('conflict', `no container of ${name} is running`, {
-    hint: 'see why with: serfnode ps',
+    hint: [{ text: 'see why with', command: 'serfnode ps' }],
   })

@@ -27,7 +27,7 @@ export const parseCopyArguments = (source: string, destination: string): CopyArg
       'usage',
       'one side must be SERVICE:PATH, and the other a local path or -',
       {
-        hint: 'between services use: serfnode compose cp A:PATH - | serfnode compose cp - B:FOLDER',
+        hint: 'between services use: compose cp A:PATH -, and pipe that into: compose cp - B:FOLDER',
       },
     )
   }

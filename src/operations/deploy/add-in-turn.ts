@@ -1,3 +1,4 @@
+import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import type { OperationContext } from '../context.ts'
 import { formatError } from '../format-error.ts'
@@ -22,7 +23,7 @@ export const announceMachine = (
 export const addInTurn = async <Machine extends NamedMachine>(
   { all, done = [] }: { all: readonly Machine[]; done?: readonly Machine[] },
   add: (machine: Machine) => Promise<void>,
-  context: Pick<OperationContext, 'err' | 'signal'>,
+  context: Pick<OperationContext, 'err' | 'signal' | 'engine'>,
 ): Promise<void> => {
   const { err, signal } = context
   const added = [...done]
@@ -35,7 +36,7 @@ export const addInTurn = async <Machine extends NamedMachine>(
       added.push(machine)
     } catch (error) {
       if (signal.aborted) break
-      for (const line of formatError(error, err)) err.line(line)
+      for (const line of formatError(error, err, commandPrefix(context))) err.line(line)
     }
   }
   if (added.length === all.length) return

@@ -132,7 +132,7 @@ const readCluster = async (
   progress.done()
   if (peer === '')
     throw new CommandError('failed', 'the node of this host has no token', {
-      hint: 'see why with: serfnode token',
+      hint: [{ text: 'see why with', command: 'serfnode token' }],
     })
   const own = (await findNodes(docker)).find(({ containerId }) => containerId === id)
   const cluster = options.cluster ?? own?.boot?.cluster

@@ -14,7 +14,15 @@ export const findImageToDeploy = async (
   const name = requested ?? (await currentImageName(docker))
   if (name === undefined) {
     throw new CommandError('usage', 'deploy: no image given', {
-      hint: 'serfnode deploy IMAGE --ip HOST, or docker run ... IMAGE --deploy --ip HOST\nto share the services of a Compose file, start them here first: serfnode up',
+      hint: [
+        [{ text: 'serfnode deploy IMAGE --ip HOST, or docker run ... IMAGE --deploy --ip HOST' }],
+        [
+          {
+            text: 'to share the services of a Compose file, start them here first',
+            command: 'serfnode up',
+          },
+        ],
+      ],
     })
   }
   const image = await docker.inspectImage(name)

@@ -1,5 +1,7 @@
 // The checks of `doctor` at the end of `host add`.
+
 import type { HostClient } from '../../connect/api/host-client.ts'
+import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
@@ -31,8 +33,9 @@ const LEAVE =
 /** Prints the warnings, and resolves to the host's name. Throws if it reaches no other host. */
 export const checkNewHost = async (
   { nodes, added, id }: { nodes: Nodes; added: HostClient; id: string },
-  { err, signal }: OperationContext,
+  context: OperationContext,
 ): Promise<string> => {
+  const { err, signal } = context
   const progress = createProgress(err)
   const deadline = performance.now() + TUNNEL_TIMEOUT_MS
   progress.update('waiting for its tunnel')
@@ -41,7 +44,13 @@ export const checkNewHost = async (
   const isLocal = nodes[0] !== added && (await nodes[0].hosts()).self === id
   for (let round = 1; ; round++) {
     const isLast = round > 1 && performance.now() > deadline
-    const options = { focus: id, isBrief: !isLast, progress, signal }
+    const options = {
+      focus: id,
+      isBrief: !isLast,
+      progress,
+      signal,
+      commandPrefix: commandPrefix(context),
+    }
     const observations = await examineCluster(nodes, options).catch((error: unknown) => {
       // An overloaded node may miss one request. Without observations, the round is repeated.
       if (isLast || signal.aborted) throw error
@@ -74,10 +83,16 @@ const isAnswered = async (node: HostClient): Promise<boolean> => {
 export const explainAbsence = async (
   nodes: Nodes,
   id: string,
-  { err, signal }: OperationContext,
+  context: OperationContext,
 ): Promise<CommandError> => {
+  const { err, signal } = context
   const progress = createProgress(err)
-  const observations = await examineCluster(nodes, { focus: id, progress, signal })
+  const observations = await examineCluster(nodes, {
+    focus: id,
+    progress,
+    signal,
+    commandPrefix: commandPrefix(context),
+  })
   // It has no tunnel for that very reason.
   const findings = judgeCluster(observations).filter(
     ({ check }) => check !== 'tunnel' && check !== 'packet-size',

@@ -16,6 +16,7 @@ import { attempt, observeHost, withoutProbes } from './observe-host.ts'
 import { readEngine } from './read-engine.ts'
 
 type ExamineOptions = {
+  commandPrefix: string | undefined
   /** The id of a host. Only the ways between it and the hosts that are up are tried. */
   focus?: string
   /** With `focus`: the other hosts only try its ports. */
@@ -29,7 +30,7 @@ const RESPONSE_TIMEOUT_MS = 20_000
 /** `nodes` are those that the command reaches directly. Other hosts are reached through the first. */
 export const examineCluster = async (
   nodes: readonly [HostClient, ...HostClient[]],
-  { focus, isBrief = false, progress, signal }: ExamineOptions,
+  { focus, isBrief = false, progress, signal, commandPrefix }: ExamineOptions,
 ): Promise<Observation[]> => {
   const all = await listHosts(nodes)
   const hosts = all.filter(
@@ -69,7 +70,7 @@ export const examineCluster = async (
         const probes = await observe(listed)
         pending.delete(host)
         if (progress.rewrites && pending.size > 0) showProgress()
-        return { host, diagnosis, excluded, ...probes }
+        return { host, diagnosis, excluded, commandPrefix, ...probes }
       }),
     )
     return await observations.finally(() => signal.throwIfAborted())

@@ -1,14 +1,19 @@
+import { formatStep, listStepLines } from '../../lib/steps.ts'
 import { withHostState } from '../../views/diagnosis/problem-title.ts'
 import { isHostReporting } from '../../views/diagnosis/replica-diagnosis.ts'
 import { isNewerVersion } from '../base-image/build-identity.ts'
 import { predatesTunnels } from '../legacy/without-router.ts'
 import { failed, isFailed, ok, unchecked, type Verdict, warning } from './finding.ts'
-import { findOverload, type Observation } from './observation.ts'
+import { findOverload, type Observation, toFix } from './observation.ts'
 
 const MAX_SKEW_MS = 5_000
 
 export const adviseStatus = ({ host }: Observation): string =>
-  `see what its node reports, on ${host.name}: serfnode status`
+  formatStep({
+    text: `see what its node reports, on ${host.name}`,
+    command: 'serfnode status',
+    is_local: true,
+  })
 
 const adviseOnLoad = ({ host }: Observation): string =>
   `see what is busy on ${host.name} with top and docker stats; limit those services, or add a host`
@@ -25,7 +30,10 @@ export const judgeAddress = (observation: Observation): Verdict => {
   if (hostNetwork.value.addresses.includes(address)) return ok(`it has ${address}`)
   return failed(
     `no interface has its address ${address}, as while a VPN is down`,
-    `on ${host.name}, bring up the interface of ${address}; if it will not come back: serfnode host address ${host.name} ADDRESS`,
+    toFix(observation, {
+      text: `on ${host.name}, bring up the interface of ${address}; if it will not come back`,
+      command: `serfnode host address ${host.name} ADDRESS`,
+    }),
   )
 }
 
@@ -37,7 +45,10 @@ export const judgeNode = (observation: Observation, portsFix: string | undefined
   if (isAwayByPlan(observation))
     return warning(
       'it is drained and unreachable',
-      `switch it on; or if it is gone for good, give up its data: serfnode host rm ${host.name}`,
+      toFix(observation, {
+        text: 'switch it on; or if it is gone for good, give up its data',
+        command: `serfnode host rm ${host.name}`,
+      }),
     )
   const loadFix = findOverload(observation) && adviseOnLoad(observation)
   if (host.state === 'degraded') {
@@ -46,10 +57,15 @@ export const judgeNode = (observation: Observation, portsFix: string | undefined
   }
   if (!isHostReporting(host)) {
     const summary = diagnosis ? withHostState(diagnosis.summary) : `${host.name} is unreachable`
-    return failed(summary, portsFix ?? diagnosis?.advice ?? status)
+    const advice = listStepLines(diagnosis ?? {}, observation.commandPrefix).join('; ')
+    return failed(summary, portsFix ?? (advice || status))
   }
   if (!engine.value)
-    return failed(engine.problem, portsFix ?? `on ${host.name}, run: serfnode doctor`)
+    return failed(
+      engine.problem,
+      portsFix ??
+        formatStep({ text: `on ${host.name}, run`, command: 'serfnode doctor', is_local: true }),
+    )
   const address = judgeAddress(observation)
   if (isFailed(address)) return address
   const needsRouter = !predatesTunnels(observation)
@@ -59,10 +75,8 @@ export const judgeNode = (observation: Observation, portsFix: string | undefined
   return ok(needsRouter ? 'its node and its router run' : 'its node runs')
 }
 
-export const judgeVersion = (
-  { host, engine }: Observation,
-  all: readonly Observation[],
-): Verdict => {
+export const judgeVersion = (observation: Observation, all: readonly Observation[]): Verdict => {
+  const { host, engine } = observation
   if (!engine.value) return unchecked(engine.problem)
   const { version } = engine.value
   const newest = all.reduce((best, other) => {
@@ -72,7 +86,10 @@ export const judgeVersion = (
   if (newest === version) return ok(version)
   return warning(
     `it runs Serfnode ${version}, and another host ${newest}`,
-    `with the command of ${newest}, run: serfnode upgrade ${host.name}`,
+    toFix(observation, {
+      text: `with the command of ${newest}, run`,
+      command: `serfnode upgrade ${host.name}`,
+    }),
   )
 }
 

@@ -3,7 +3,7 @@ import type { PathReport, PortResult } from '../../views/schema/host-probe.ts'
 import { failed, isFailed, ok, unchecked, type Verdict, warning } from './finding.ts'
 import { judgeEngine, judgeNat } from './judge-engine.ts'
 import { judgeAddress } from './judge-host.ts'
-import { findOverload, findPath, type Observation } from './observation.ts'
+import { findOverload, findPath, type Observation, toFix } from './observation.ts'
 
 /** The cluster works without the others, if worse. */
 const VITAL: readonly PortResult['use'][] = ['gossip', 'peer-channel']
@@ -59,6 +59,9 @@ const advise = (from: Observation, to: Observation, path: PathReport): string =>
   const visit = `run: serfnode -H ssh://USER@${path.address} doctor; if that finds no cause,`
   if (closed.length < path.ports.length)
     return isRunning || !isGossipClosed ? firewall : `${target} is on, so ${visit} ${firewall}`
-  const address = `if ${path.address} is the wrong address: serfnode host address ${target} ADDRESS`
+  const address = toFix(from, {
+    text: `if ${path.address} is the wrong address`,
+    command: `serfnode host address ${target} ADDRESS`,
+  })
   return `${isRunning ? '' : `switch ${target} on, or ${visit} `}${firewall}; ${address}`
 }

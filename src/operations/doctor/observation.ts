@@ -1,4 +1,5 @@
 // What was tried on one host, and what came of it. The `judge-*` files turn this into findings.
+import { formatSteps, type NextStep } from '../../lib/steps.ts'
 import type { ClusterProblem } from '../../views/diagnosis/problem.ts'
 import type { HostView } from '../../views/placement-view.ts'
 import type { DnsReply, PathReport, ProbeReport } from '../../views/schema/host-probe.ts'
@@ -26,9 +27,11 @@ export type EngineFacts = {
 export type Observation = {
   host: HostView & { address?: string | undefined }
   /** What the cluster's diagnosis says about the host. */
-  diagnosis?: Pick<ClusterProblem, 'summary' | 'detail' | 'advice'> | undefined
+  diagnosis?: Pick<ClusterProblem, 'summary' | 'detail' | 'advice' | 'steps'> | undefined
   /** Why its node does not act as a host. */
   excluded?: string | undefined
+  /** How the commands in a fix begin, if not with `serfnode` alone. */
+  commandPrefix?: string | undefined
   engine: Attempt<EngineFacts>
   node: Attempt<ProbeReport<'node'>>
   hostNetwork: Attempt<ProbeReport<'hostNetwork'>>
@@ -43,3 +46,7 @@ export const findPath = (from: Observation, to: Observation): PathReport | undef
 /** The probe may be too slow on just such a host, so its record counts too. */
 export const findOverload = ({ host, node }: Observation): string | undefined =>
   node.value?.overload ?? host.overload
+
+/** A fix is text, also in JSON. */
+export const toFix = ({ commandPrefix }: Observation, ...steps: NextStep[]): string =>
+  formatSteps(steps, commandPrefix)

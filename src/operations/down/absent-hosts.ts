@@ -25,7 +25,12 @@ export const assertDeletable = (placement: PlacementView, scope: VolumeScope): v
       'conflict',
       `cannot delete ${subject}: ${host.name} ${describeUnreachable(host)}, so no volume was deleted`,
       {
-        hint: `repeat the command when ${host.name} is back, or leave out -v to keep the data\nif it is gone for good, first: serfnode host rm ${isAmbiguous ? host.id : host.name}`,
+        hint: [
+          {
+            text: `repeat the command when ${host.name} is back, or leave out -v to keep the data\nif it is gone for good, first`,
+            command: `serfnode host rm ${isAmbiguous ? host.id : host.name}`,
+          },
+        ],
       },
     )
   }
@@ -35,6 +40,7 @@ export const assertDeletable = (placement: PlacementView, scope: VolumeScope): v
 export const describeAbsentHosts = (
   placement: PlacementView,
   scope: VolumeScope | undefined,
+  serfnode: string,
 ): string[] => {
   const deleted = (placement.volumes ?? []).flatMap((volume) =>
     scope && isInVolumeScope(volume, scope) ? volume.name : [],
@@ -50,7 +56,7 @@ export const describeAbsentHosts = (
     return [
       ...(host.left ? [] : [`${absence} and will remove its containers when it is back${note}`]),
       ...copies.map(
-        (name) => `kept volume ${name}: ${absence}; when it is back: serfnode volume rm ${name}`,
+        (name) => `kept volume ${name}: ${absence}; when it is back: ${serfnode} volume rm ${name}`,
       ),
     ]
   })

@@ -2,6 +2,7 @@
 // a command that is repeated finishes what a killed one has left.
 
 import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
+import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { connectHostEngine, isHostReachable } from '../../connect/engine/host-engines.ts'
 import { findHostNode } from '../../connect/nodes/find-host.ts'
 import { primaryContainerName } from '../../connect/nodes/nodes.ts'
@@ -117,7 +118,7 @@ export const downProject = async (
       ? connectEngines(docker, host, current).values()
       : []
   if (host && volumes) await forgetVolumes(host, (volume) => isInVolumeScope(volume, volumes))
-  for (const line of current ? describeAbsentHosts(current, volumes) : [])
+  for (const line of current ? describeAbsentHosts(current, volumes, commandPrefix(context)) : [])
     context.err.line(printable(line))
   // Remove containers that no node knows about any more. Orphans that were left alone would look like another app.
   const orphans = existing.filter(
@@ -129,7 +130,10 @@ export const downProject = async (
   const scope = volumes && withRecordedVolumes(volumes, current?.volumes)
   for (const engine of engines)
     await cleanEngine(engine, { ...target, volumes: scope }, flags, context)
-  const data = host && node.Config.Labels[LABEL.byUp] ? await listIdleHostData(host) : undefined
+  const data =
+    host && node.Config.Labels[LABEL.byUp]
+      ? await listIdleHostData(host, commandPrefix(context))
+      : undefined
   const isIdle = node
     ? data?.length === 0
     : await cleanUpWithoutNode(docker, name, networks, context)

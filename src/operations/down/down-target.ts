@@ -1,3 +1,4 @@
+import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { OperationContext } from '../context.ts'
@@ -38,7 +39,7 @@ export const toDownTarget = async (
     const running = existing.map((service) => ({ project: name, name: service }))
     const orphans = findOrphans(project, running)
     // Once only the orphans are left, the file no longer counts as the project's.
-    const remedy = `serfnode down -p ${name} ${orphans.join(' ')}`
+    const remedy = `${commandPrefix(context)} down -p ${name} ${orphans.join(' ')}`
     if (orphans.length > 0 && !removeOrphans) warnOfOrphans(orphans, context, remedy)
     return [
       ...selected.filter((service) => existing.includes(service)),

@@ -21,7 +21,7 @@ export const sendEvent = async (
   try {
     // Go through the agent, which enforces the rate limit for the whole node.
     await createAgentClient(context, 'send the event', {
-      hint: 'it may have been sent anyway; check with: serfnode events',
+      hint: [{ text: 'it may have been sent anyway; check with', command: 'serfnode events' }],
     }).post('/v1/events', { name, ...encodePayload(bytes) })
     return
   } catch (error) {

@@ -91,7 +91,7 @@ export const followMoves = async (
       'failed',
       `${replicaName(unready)} is not ready on ${replicaHostName(current, unready)}: ${replicaReason(unready)}`,
       {
-        hint: 'the hosts keep trying; see: serfnode ps',
+        hint: [{ text: 'the hosts keep trying; see', command: 'serfnode ps' }],
       },
     )
   })

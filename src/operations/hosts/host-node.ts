@@ -75,13 +75,17 @@ export const ensureHostNode = async (
 const warnOfIgnoredSerfIp = async (
   docker: Docker,
   node: ContainerInspect,
-  { env: { SERF_IP: wanted }, err }: OperationContext,
+  context: OperationContext,
 ): Promise<void> => {
+  const wanted = context.env['SERF_IP']
   if (!wanted) return
   const status = await fetchNodeStatus(docker, node.Id)
   if (status ? status.serf_ip === wanted : node.Config.Env.includes(`SERF_IP=${wanted}`)) return
-  const command = `serfnode host address ${status?.name ?? 'HOST'} ${wanted}`
-  warn(err, printable(`SERF_IP is ignored, because this host has a node already; run: ${command}`))
+  const command = `${commandPrefix(context)} host address ${status?.name ?? 'HOST'} ${wanted}`
+  warn(
+    context.err,
+    printable(`SERF_IP is ignored, because this host has a node already; run: ${command}`),
+  )
 }
 
 /** Takes one round trip if the node runs under its usual name, or if the engine has no node. */

@@ -1,4 +1,5 @@
 import { CommandError } from '../../lib/command-error.ts'
+import type { NextStep } from '../../lib/steps.ts'
 import { isOlderThan } from '../../spec/versions/is-older-than.ts'
 import type { KeyVersion } from '../../spec/versions/versioned-keys.ts'
 import type { HostView } from '../../views/placement-view.ts'
@@ -18,12 +19,15 @@ export const refuseOlderHosts = (
 }
 
 /** How to bring these hosts up to date. */
-export const describeUpdates = (hosts: readonly HostView[]): string =>
-  hosts.map(describeUpdate).join('; ')
-
-const describeUpdate = ({ name, state }: HostView): string => {
-  const update = `update ${name} with: serfnode upgrade ${name}`
-  return state === 'gone'
-    ? `${update}; or if it is gone for good, give up its data: serfnode host rm ${name}`
-    : update
-}
+export const describeUpdates = (hosts: readonly HostView[]): NextStep[] =>
+  hosts.flatMap(({ name, state }) => [
+    { text: `update ${name} with`, command: `serfnode upgrade ${name}` },
+    ...(state === 'gone'
+      ? [
+          {
+            text: 'or if it is gone for good, give up its data',
+            command: `serfnode host rm ${name}`,
+          },
+        ]
+      : []),
+  ])

@@ -6,6 +6,7 @@ import { listNodes } from '../../connect/nodes/nodes.ts'
 import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { parseReplicaId } from '../../lib/replica-key.ts'
+import { aimCommand } from '../../lib/steps.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { removeNode } from '../../runtime/children/remove-node.ts'
 import { stopNodeContainer } from '../../runtime/children/stop-node-container.ts'
@@ -50,7 +51,10 @@ import { sweepHost } from './leave/sweep-host.ts'
  * Undefined while the node has a service or another host. Otherwise what its removal would lose, each
  * with the command that deletes it.
  */
-export const listIdleHostData = async (host: HostClient): Promise<string[] | undefined> => {
+export const listIdleHostData = async (
+  host: HostClient,
+  serfnode: string,
+): Promise<string[] | undefined> => {
   const [services, { hosts, custody }, containers, oneOffs] = await Promise.all([
     host.services(),
     host.hosts(),
@@ -71,15 +75,15 @@ export const listIdleHostData = async (host: HostClient): Promise<string[] | und
   )
   if (shared?.settings[MISSING_VARIABLES] === 'warn') resets.push(`${MISSING_VARIABLES}=`)
   return [
-    ...(items.length > 0 ? ['shared values (serfnode kv rm KEY)'] : []),
+    ...(items.length > 0 ? [`shared values (${serfnode} kv rm KEY)`] : []),
     // Only its records keep `up` from an outdated folder or volume.
     ...(custody?.conversions ?? []).map((each) =>
       each.phase === 'done'
-        ? `converted volume ${each.volume} (with all data of its project: serfnode down -v -p ${each.project})`
-        : `unfinished conversion (docker volume rm -f ${each.volume}; ${toConvertCommand(each, each.key, '--cancel')})`,
+        ? `converted volume ${each.volume} (with all data of its project: ${serfnode} down -v -p ${each.project})`
+        : `unfinished conversion (docker volume rm -f ${each.volume}; ${aimCommand({ command: toConvertCommand(each, each.key, '--cancel') }, serfnode)})`,
     ),
-    ...(shared?.certificates_until ? ['certificates (serfnode leave)'] : []),
-    ...(resets.length > 0 ? [`settings (serfnode host set ${resets.join(' ')})`] : []),
+    ...(shared?.certificates_until ? [`certificates (${serfnode} leave)`] : []),
+    ...(resets.length > 0 ? [`settings (${serfnode} host set ${resets.join(' ')})`] : []),
   ]
 }
 

@@ -16,7 +16,7 @@ const requireClone = async (
   const { self, clone } = await awaitCluster(host)
   if (clone) return { host, path: hostPath(self) }
   throw new CommandError('conflict', "this machine has no copy of another host's identity", {
-    hint: 'run the command on the machine that serfnode ps names',
+    hint: 'run the command on the machine that ps names',
   })
 }
 
@@ -32,7 +32,7 @@ export const resetClone = async (context: OperationContext): Promise<string> => 
 export const replaceOriginal = async (context: OperationContext): Promise<void> => {
   if (context.inNode) {
     throw new CommandError('usage', 'a node cannot restart itself', {
-      hint: 'on its host: serfnode host takeover',
+      hint: [{ text: 'on its host', command: 'serfnode host takeover', is_local: true }],
     })
   }
   const { host, path } = await requireClone(context)

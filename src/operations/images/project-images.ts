@@ -169,7 +169,7 @@ const missingImageError = async (
   const reason = isBuildable ? '--no-build is given' : `pull is "${policy.type}"`
   return new CommandError('failed', `${service}: image ${ref} is not here, and ${reason}`, {
     hint: isBuildable
-      ? 'build it: serfnode compose build'
+      ? [{ text: 'build it', command: 'serfnode compose build' }]
       : 'get it with docker build or docker pull',
   })
 }

@@ -95,6 +95,9 @@ export const pullOnAllHosts = async (
   }
   if (mustBuild.length === 0 || flags.ignorePullFailures) return
   throw new CommandError('failed', `could not pull the images of ${mustBuild.join(', ')}`, {
-    hint: `build them: serfnode compose build ${mustBuild.join(' ')}; or skip them with --ignore-buildable`,
+    hint: [
+      { text: 'build them', command: `serfnode compose build ${mustBuild.join(' ')}` },
+      { text: 'or skip them with --ignore-buildable' },
+    ],
   })
 }

@@ -44,7 +44,7 @@ export const collectNodeReport = async (context: ReportContext): Promise<NodeRep
   const status = parseStatus(await readFileIfExists(path))
   if (!status) {
     throw new CommandError('failed', 'read the status of this node: it has not written one yet', {
-      hint: 'it may still be starting; see: serfnode logs',
+      hint: [{ text: 'it may still be starting; see', command: 'serfnode logs' }],
     })
   }
   const statusFile = await stat(path)

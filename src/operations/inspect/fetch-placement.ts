@@ -1,5 +1,6 @@
 import { describeSilence, withTimeout } from '../../connect/api/host-client.ts'
 import { isRefusal } from '../../connect/api/node-error.ts'
+import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import type { ConnectContext } from '../../connect/context.ts'
 import { warnOfPartialView } from '../../connect/engine/cluster-engines.ts'
 import { findHost } from '../../connect/nodes/find-host.ts'
@@ -24,7 +25,7 @@ export const fetchPlacement = async (
     context.signal.throwIfAborted()
     // It cannot run services, and its warnings say why.
     if (isRefusal(error)) return {}
-    warnOfPartialView(describeSilence(error), context)
+    warnOfPartialView(describeSilence(error, commandPrefix(context)), context)
     return { isPartial: true }
   }
 }

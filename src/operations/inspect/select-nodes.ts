@@ -1,5 +1,6 @@
 import { join } from 'node:path'
 import { createMemberClient } from '../../connect/api/agent-client.ts'
+import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import type { ConnectContext } from '../../connect/context.ts'
 import { findHostNode, findNodeOutage } from '../../connect/nodes/find-host.ts'
 import { isLocalNode } from '../../connect/nodes/local-node.ts'
@@ -14,6 +15,7 @@ import {
 import type { Docker } from '../../drivers/docker/client.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { readFileIfExists } from '../../lib/files.ts'
+import { formatAdvice } from '../../lib/steps.ts'
 import { parseStatus, type ReportedNodeStatus } from '../../views/node-status.ts'
 import { withMachines } from '../../views/text/machines.ts'
 import { type EngineNodeView, listNodeViews, withHostNames } from './node-views.ts'
@@ -114,5 +116,7 @@ export const findHostOutage = async (
   const phase = nodes.find(({ role }) => role === HOST_ROLE)?.phase
   if (phase) return `the node of this host is ${phase}`
   const node = await findHostNode(await context.docker())
-  return node && (findNodeOutage(node) ?? 'the node of this host is starting')
+  if (!node) return undefined
+  const outage = findNodeOutage(node) ?? { text: 'the node of this host is starting' }
+  return formatAdvice(outage, commandPrefix(context))
 }

@@ -28,7 +28,12 @@ export const issueToken = async (context: OperationContext): Promise<string> => 
   const result = await readToken(context)
   if (!result) {
     throw new CommandError('failed', 'print the join token: this node has no secret yet', {
-      hint: 'it may be waiting for its cluster, or encryption is off (SERFNODE_INSECURE=1); see: serfnode logs',
+      hint: [
+        {
+          text: 'it may be waiting for its cluster, or encryption is off (SERFNODE_INSECURE=1); see',
+          command: 'serfnode logs',
+        },
+      ],
     })
   }
   if (result.problem !== undefined) warn(context.err, result.problem)

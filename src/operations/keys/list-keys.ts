@@ -29,8 +29,12 @@ export type KeyList = {
   ingress?: IngressKeysReport
 }
 
-const NO_SECRET_HINT =
-  'the node is still waiting for its cluster, or encryption is off (SERFNODE_INSECURE=1); check with: serfnode status'
+const NO_SECRET_HINT = [
+  {
+    text: 'the node is still waiting for its cluster, or encryption is off (SERFNODE_INSECURE=1); check with',
+    command: 'serfnode status',
+  },
+]
 
 export const requireSecret = async (): Promise<SavedSecret> => {
   const saved = await readSecret()

@@ -23,7 +23,7 @@ const refuseIf = (
   return {
     target,
     message: `${targetName(target)}: the Serfnode on ${target.host?.name} is too old to ${what}`,
-    hint: `update it with: serfnode upgrade ${target.host?.name}`,
+    hint: [{ text: 'update it with', command: `serfnode upgrade ${target.host?.name}` }],
   }
 }
 

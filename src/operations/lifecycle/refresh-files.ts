@@ -2,6 +2,7 @@
 // Here the content has to travel: to the cluster's state, and to the containers that exist.
 
 import type { HostClient } from '../../connect/api/host-client.ts'
+import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { isMissingRoute } from '../../connect/legacy/missing-routes.ts'
 import { describeError } from '../../lib/errors.ts'
 import { printable } from '../../lib/terminal/printable.ts'
@@ -38,9 +39,12 @@ export const refreshServiceFiles = async (
       warn(err, `${service} keeps its configs and secrets; to read them again, add -f FILE to -p`)
       continue
     }
-    const stored = await storeFiles(host, { project: project.name, service }, onDisk, err).catch(
-      (error: unknown) => (isMissingRoute(error) ? keepFiles(error) : Promise.reject(error)),
-    )
+    const stored = await storeFiles(
+      host,
+      { project: project.name, service },
+      onDisk,
+      context,
+    ).catch((error: unknown) => (isMissingRoute(error) ? keepFiles(error) : Promise.reject(error)))
     const containers = own.flatMap((target) =>
       target.service === service ? target.containers : [],
     )
@@ -55,8 +59,9 @@ const storeFiles = async (
   host: HostClient,
   { project, service }: { project: string; service: string },
   onDisk: readonly ReplicaFile[],
-  err: OperationContext['err'],
+  context: OperationContext,
 ): Promise<StoredFiles | undefined> => {
+  const { err } = context
   checkTotalFileSize([{ files: onDisk }])
   const contents = new Map(onDisk.map(({ path, content }) => [path, content]))
   const body = { service, files: onDisk.map(({ path, content }) => ({ path, content })) }
@@ -64,7 +69,12 @@ const storeFiles = async (
   for (const path of contents.keys()) {
     const file = files.find((each) => each.path === path)
     if (!file)
-      warn(err, printable(`${service} does not have ${path} yet; add it with: serfnode up`))
+      warn(
+        err,
+        printable(
+          `${service} does not have ${path} yet; add it with: ${commandPrefix(context)} up`,
+        ),
+      )
     else if (file.is_changed) err.line(printable(`${service}: ${path} has changed`))
   }
   return {

@@ -56,7 +56,7 @@ export const selectNamedTargets = async (
       : candidates.filter((target) => target.project === project)
   if (targets.length === 0) {
     throw new CommandError('not-found', `no service of ${project ?? 'this folder'} is running`, {
-      hint: 'start some with: serfnode up',
+      hint: [{ text: 'start some with', command: 'serfnode up' }],
     })
   }
   if (names.length === 0)
@@ -96,7 +96,7 @@ export const selectComposeTargets = async (
   const unknown = services.find((each) => !candidates.some(({ service }) => service === each))
   if (!project && unknown !== undefined) {
     throw new CommandError('not-found', `no service ${unknown} in project ${name}`, {
-      hint: `see its services with: serfnode compose -p ${name} ps -a`,
+      hint: [{ text: 'see its services with', command: `serfnode compose -p ${name} ps -a` }],
     })
   }
   const isNamed = ({ service }: ReplicaTarget): boolean => services.includes(service)

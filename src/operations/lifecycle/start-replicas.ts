@@ -91,7 +91,7 @@ const findStartProblem = (target: ReplicaTarget): ReplicaProblem | [] => {
   if (stuck && !status) return { target, message: `${target.container} does not run: ${stuck}` }
   if (target.containers.length > 0 || isStartedByHost(target)) return []
   if (!isJobThatHasRun(target)) return checkStartOnOldHost(target)
-  const hint = `run it again with: serfnode up ${target.service}`
+  const hint = [{ text: 'run it again with', command: `serfnode up ${target.service}` }]
   return { target, message: `${targetName(target)} is a job whose container is gone`, hint }
 }
 

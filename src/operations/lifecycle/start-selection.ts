@@ -16,7 +16,7 @@ export const requireAnsweringNode = async ({ control }: TargetSelection): Promis
     'no-node',
     'the node of this host does not answer, so nothing was started',
     {
-      hint: 'see its state with: serfnode ps',
+      hint: [{ text: 'see its state with', command: 'serfnode ps' }],
     },
   )
 }
@@ -36,7 +36,7 @@ export const selectStartable = (
       'not-found',
       `${targetName(missed)} has no container to start: it was removed`,
       {
-        hint: `create it again with: serfnode up ${missed.service}`,
+        hint: [{ text: 'create it again with', command: `serfnode up ${missed.service}` }],
       },
     )
   }

@@ -46,7 +46,7 @@ const findSources = async (docker: Docker, target: string | undefined): Promise<
     hint:
       childNames.length > 0
         ? `its children: ${childNames.join(', ')}`
-        : 'see why with: serfnode ps',
+        : [{ text: 'see why with', command: 'serfnode ps' }],
   })
 }
 

@@ -1,5 +1,7 @@
 // A new copy is on one host at first. If that died, its services could start nowhere else.
+
 import type { HostClient } from '../../connect/api/host-client.ts'
+import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { toHostEngines } from '../../connect/engine/cluster-engines.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
@@ -44,9 +46,10 @@ const listExpectedCopies = (
 export const awaitCopies = async (
   services: readonly ServiceView[],
   { specs, host }: { specs: Specs; host: HostClient },
-  { err, signal }: OperationContext,
+  context: OperationContext,
   connectEngines = toHostEngines,
 ): Promise<void> => {
+  const { err, signal } = context
   const cluster = await host.hosts()
   const [engines, progress] = [connectEngines(host, cluster), createProgress(err)]
   const isSafe = async ({ copy, hostIds }: ExpectedCopy): Promise<boolean> => {
@@ -70,7 +73,7 @@ export const awaitCopies = async (
     warn(
       err,
       printable(
-        `no second host has ${pending[0].path} yet, so its services cannot fail over; see: serfnode ps`,
+        `no second host has ${pending[0].path} yet, so its services cannot fail over; see: ${commandPrefix(context)} ps`,
       ),
     )
 }

@@ -1,4 +1,5 @@
 // A change of what a service mounts, in words. Pure.
+import type { NextStep } from '../../lib/steps.ts'
 import { isDeleted, type MountChange } from './compare-mounts.ts'
 import { isNewVolume, type MountSource } from './mount-sources.ts'
 
@@ -20,8 +21,15 @@ export const describeRefusal = ({ service, host, target, from, to, held }: Mount
     held
       ? `that path begins at the root of its file system; to keep the data, move it back with mv -T, so that it replaces ${to?.name}`
       : `to keep the data, mount it as ${from?.name}:${target}${from?.isReadOnly ? ':ro' : ''}`,
-    `to run ${service} without that data, which stays on ${host}: serfnode up --allow-new-folders`,
+    '',
   ].join('\n')
+
+export const adviseOfSwap = ({ service, host }: MountChange): NextStep[] => [
+  {
+    text: `to run ${service} without that data, which stays on ${host}`,
+    command: 'serfnode up --allow-new-folders',
+  },
+]
 
 const describeSource = (source: MountSource | undefined): string => {
   if (!source) return 'no mount'

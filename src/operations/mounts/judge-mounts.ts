@@ -1,13 +1,14 @@
 // The rules of `up` for bind mounts. docs/reference/mounts-and-secrets.md has them in words.
+import type { NextStep } from '../../lib/steps.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import { locateMount } from '../../spec/compose/project-paths.ts'
 import { VERSIONED_KEYS } from '../../spec/versions/versioned-keys.ts'
 import { type ConfigProblem, formatProblem } from '../../spec/yaml/config-error.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import { refuseUses } from '../up/guards/newer-keys.ts'
-import { refuseProblems, type Verdict, warning } from '../up/plan/verdict.ts'
+import { refuseProblems, toWarnings, type Verdict } from '../up/plan/verdict.ts'
 import type { MountChange } from './compare-mounts.ts'
-import { describeChange, describeRefusal } from './describe-changes.ts'
+import { adviseOfSwap, describeChange, describeRefusal } from './describe-changes.ts'
 import { type MountPlan, type PathFacts, unique } from './path-facts.ts'
 import type { FolderStep } from './plan-data-folder.ts'
 
@@ -32,9 +33,9 @@ export const judgeMounts = (up: MountedUp): Verdict[] => [
   ...refuseUnusablePaths(up),
   ...refuseCopiesBesideOldHosts(up),
   ...refuseSwappedFolders(up),
-  ...describeMountChanges(up).map(warning),
-  ...up.mounts.linkWarnings.map(warning),
-  ...describePathWarnings(up.project, up.mounts.plans).map(warning),
+  ...toWarnings(describeMountChanges(up)),
+  ...toWarnings(up.mounts.linkWarnings),
+  ...toWarnings(describePathWarnings(up.project, up.mounts.plans)),
 ]
 
 const refuseUnusablePaths = ({ project, mounts }: MountedUp): Verdict[] =>
@@ -46,7 +47,7 @@ const refuseCopiesBesideOldHosts = ({ project, cluster, mounts }: MountedUp): Ve
     : []
 
 const refuseSwappedFolders = ({ project, mounts }: MountedUp): Verdict[] =>
-  refuseProblems(locateChanges(project, mounts.swaps, describeRefusal))
+  refuseProblems(locateChanges(project, mounts.swaps, describeRefusal, adviseOfSwap))
 
 export const describeMountChanges = ({ project, mounts }: Omit<MountedUp, 'cluster'>): string[] =>
   locateChanges(project, mounts.changes, describeChange).map(formatProblem)
@@ -64,9 +65,9 @@ const locateMessages = (
   plans: readonly MountPlan[],
   kind: 'problem' | 'warning',
 ): ConfigProblem[] =>
-  plans.flatMap(({ mount, [kind]: message }, index) =>
+  plans.flatMap(({ mount, [kind]: message, steps }, index) =>
     message && plans.findIndex((other) => other[kind] === message) === index
-      ? { ...locateMount(project, mount), message }
+      ? { ...locateMount(project, mount), message, steps }
       : [],
   )
 
@@ -75,8 +76,9 @@ const locateChanges = (
   project: LoadedProject,
   changes: readonly MountChange[],
   describe: (change: MountChange) => string,
+  advise?: (change: MountChange) => NextStep[],
 ): ConfigProblem[] =>
-  unique(changes.map(describe)).map((message) => ({
-    ...locateMount(project, changes.find((change) => describe(change) === message)!),
-    message,
-  }))
+  unique(changes.map(describe)).map((message) => {
+    const change = changes.find((each) => describe(each) === message)!
+    return { ...locateMount(project, change), message, steps: advise?.(change) }
+  })

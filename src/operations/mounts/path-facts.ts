@@ -1,5 +1,7 @@
 // What is known about a project's mounted paths when `up` decides on them.
+
 import { posix } from 'node:path'
+import type { NextStep } from '../../lib/steps.ts'
 import { MANAGED_ROOT } from '../../runtime/mounts/managed-root.ts'
 import { MISSING, type PathScan } from '../../runtime/mounts/probe/scan-path.ts'
 import type { ProjectMount } from '../../spec/compose/project-paths.ts'
@@ -52,6 +54,8 @@ export type MountPlan = {
   warning?: string | undefined
   /** Why it cannot be deployed. */
   problem?: string | undefined
+  /** What to do about `problem`. */
+  steps?: readonly NextStep[] | undefined
 }
 
 export const scanOn = ({ hosts }: PathFacts, hostId: string, path: string): PathScan =>

@@ -63,7 +63,7 @@ export const planDataFolder = (
       ...plan,
       warning,
       isNew: location.hosts.length === 0,
-      problem: added.length > 0 ? checkFirstContent(mount, facts) : undefined,
+      ...(added.length > 0 && checkFirstContent(mount, facts)),
     }
   })
   const note = { path: folder.path, source: location.source }
@@ -86,14 +86,22 @@ export const planDataFolder = (
 }
 
 /** A new folder is filled only once, so it must not start without the content that it should have. */
-const checkFirstContent = ({ path, source }: PlacedMount, facts: PathFacts): string | undefined => {
+const checkFirstContent = (
+  { path, source }: PlacedMount,
+  facts: PathFacts,
+): Pick<MountPlan, 'problem' | 'steps'> => {
   const { hasContent, hash = EMPTY_FOLDER_HASH, error } = scanHere(facts, source)
-  if (error !== undefined) return `${path} cannot be read (${error}), so it is not sent`
+  if (error !== undefined)
+    return { problem: `${path} cannot be read (${error}), so it is not sent` }
   const hasCopy = facts.deployed.some(
     (each) => each.path === path && each.hosts.length === 0 && each.copy && each.copy !== hash,
   )
-  if (hasContent || !hasCopy) return undefined
-  return `${path} becomes writable, and this checkout lacks its content; deploy from one that has it, or to start empty, first take the project offline: serfnode down -p ${facts.project}`
+  if (hasContent || !hasCopy) return {}
+  const text = 'deploy from one that has it, or to start empty, first take the project offline'
+  return {
+    problem: `${path} becomes writable, and this checkout lacks its content`,
+    steps: [{ text, command: `serfnode down -p ${facts.project}` }],
+  }
 }
 
 const planMount = (

@@ -68,7 +68,7 @@ export const restrictToHosts = (
     },
     ...(mount.isGlobal &&
       lacking.length > 0 && {
-        warning: `${source} has content on ${nameHosts(facts, hosts)}, so ${mount.service} starts on ${nameHosts(facts, lacking)} only after you have put it there, and repeated serfnode up`,
+        warning: `${source} has content on ${nameHosts(facts, hosts)}, so ${mount.service} starts on ${nameHosts(facts, lacking)} only after you have put it there, and repeated this command`,
       }),
   }
 }

@@ -101,7 +101,7 @@ const planFromHost = (
     },
     ...(!isAway && { copyFrom: scan.type === 'missing' ? 'empty' : { hostId } }),
     ...(isPassedOver && {
-      warning: `your ${path} differs from ${source} on ${nameHosts(facts, differing)}, which is used in its place; update that, or rename it and repeat serfnode up`,
+      warning: `your ${path} differs from ${source} on ${nameHosts(facts, differing)}, which is used in its place; update that, or rename it and repeat this command`,
     }),
   }
 }
@@ -114,7 +114,7 @@ export const planAfterFailedCopy = (
 ): MountPlan => {
   const { copy } = facts.deployed.find((each) => each.path === mount.path && each.copy) ?? {}
   if (!copy || copy === result.copy) return planWithoutCopy(mount, result, obstacle, facts)
-  const warning = `${mount.path} ${obstacle}, so other hosts keep its earlier content; repeat serfnode up`
+  const warning = `${mount.path} ${obstacle}, so other hosts keep its earlier content; repeat this command`
   return { mount, result: { ...result, copy }, warning }
 }
 

@@ -47,7 +47,7 @@ const findOwners = async (
         'conflict',
         `${service} joins a namespace of ${name}, which does not run`,
         {
-          hint: `start it: serfnode up ${name}`,
+          hint: [{ text: 'start it', command: `serfnode up ${name}` }],
         },
       )
     }),

@@ -44,7 +44,7 @@ export const scaleProject = async (
   )
   for (const { name, run, wanted } of scaled) {
     if (run && wanted !== replicas[name])
-      warn(err, `${name} is a job: its new replicas run at the next serfnode up`)
+      warn(err, `${name} is a job: its new replicas run at the next up`)
   }
   return scaled
 }

@@ -70,6 +70,11 @@ const notKept = (service: string, release: string): CommandError =>
     'conflict',
     `the settings of release ${release} of ${service} are no longer kept`,
     {
-      hint: 'down deletes them, and of large ones only the newest stay; to deploy it again, restore its files and run: serfnode up',
+      hint: [
+        {
+          text: 'down deletes them, and of large ones only the newest stay; to deploy it again, restore its files and run',
+          command: 'serfnode up',
+        },
+      ],
     },
   )

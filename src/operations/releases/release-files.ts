@@ -20,7 +20,12 @@ export const assertFilesExist = async (
       'not-found',
       `${service}: no reachable host has ${path} of release ${number} any more`,
       {
-        hint: 'nothing was rolled back; check out that version, and run: serfnode up',
+        hint: [
+          {
+            text: 'nothing was rolled back; check out that version, and run',
+            command: 'serfnode up',
+          },
+        ],
       },
     )
   }

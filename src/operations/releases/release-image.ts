@@ -24,6 +24,13 @@ export const assertImageExists = async (host: HostClient, release: ReleaseView):
   throw new CommandError(
     'not-found',
     `${service}: no reachable host has the image of release ${number} any more: ${formatImage(image)}`,
-    { hint: 'nothing was rolled back; build that version again, and run: serfnode up' },
+    {
+      hint: [
+        {
+          text: 'nothing was rolled back; build that version again, and run',
+          command: 'serfnode up',
+        },
+      ],
+    },
   )
 }

@@ -105,7 +105,12 @@ const confirmOldSecrets = async (
   for (const warning of warnings) warn(context.err, printable(warning))
   if (warnings.length === 0 || yes || (await confirm('Roll back?', context)) !== false) return
   throw new CommandError('failed', 'nothing was rolled back', {
-    hint: 'for the old image with the current secrets, name it in the file and run: serfnode up',
+    hint: [
+      {
+        text: 'for the old image with the current secrets, name it in the file and run',
+        command: 'serfnode up',
+      },
+    ],
   })
 }
 

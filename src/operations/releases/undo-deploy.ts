@@ -1,6 +1,7 @@
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../lib/command-error.ts'
+import { formatStep } from '../../lib/steps.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
@@ -60,10 +61,13 @@ export const undoDeploy = async (
   return reverted
 }
 
-const RESTORING_THE_REST =
-  'to restore those too, deploy the earlier commit, which also runs its jobs, sets its standby copies and removes the services that it lacks: serfnode up --build --remove-orphans'
+const RESTORING_THE_REST = {
+  text: 'to restore those too, deploy the earlier commit, which also runs its jobs, sets its standby copies and removes the services that it lacks',
+  command: 'serfnode up --build --remove-orphans',
+}
 
-const printPlan = ({ deploy, returns, back, kept }: UndoPlan, { err }: OperationContext): void => {
+const printPlan = ({ deploy, returns, back, kept }: UndoPlan, context: OperationContext): void => {
+  const { err } = context
   const { name, project, time, user, git } = deploy
   const origin = [
     `${formatAge(Date.now() - Date.parse(time))} ago`,
@@ -81,7 +85,11 @@ const printPlan = ({ deploy, returns, back, kept }: UndoPlan, { err }: Operation
     ),
     ...back.map((service) => `  ${service.name}: is back already, in ${formatRelease(service)}`),
     ...(kept.length > 0
-      ? ['not undone:', ...kept.map((line) => `  ${line}`), RESTORING_THE_REST]
+      ? [
+          'not undone:',
+          ...kept.map((line) => `  ${line}`),
+          formatStep(RESTORING_THE_REST, commandPrefix(context)),
+        ]
       : []),
     'data and the protection of volumes stay as they are',
   ]

@@ -3,7 +3,7 @@ import { createProgress, type Progress } from '../../lib/terminal/progress.ts'
 import type { OperationContext } from '../context.ts'
 
 /** What every step of a replacement needs. */
-export type NodeSession = Pick<OperationContext, 'err' | 'signal'> & {
+export type NodeSession = Pick<OperationContext, 'err' | 'signal' | 'engine'> & {
   /** The node's engine. */
   docker: Docker
   progress: Progress
@@ -14,6 +14,6 @@ export type NodeSession = Pick<OperationContext, 'err' | 'signal'> & {
 export const createNodeSession = (
   docker: Docker,
   timeoutMs: number,
-  { err, signal }: Pick<OperationContext, 'err' | 'signal'>,
+  { err, signal, engine }: Pick<OperationContext, 'err' | 'signal' | 'engine'>,
   progress = createProgress(err),
-): NodeSession => ({ docker, timeoutMs, err, signal, progress })
+): NodeSession => ({ docker, timeoutMs, err, signal, engine, progress })

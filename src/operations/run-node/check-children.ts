@@ -1,4 +1,6 @@
+import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
+import type { Hint } from '../../lib/command-error.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
 import type { OperationContext } from '../context.ts'
@@ -14,7 +16,7 @@ type CheckChildrenOptions = {
    * The hint to show if they do not come up. `isPermanent` means that a child will not be
    * restarted.
    */
-  hint(isPermanent: boolean): string | undefined
+  hint(isPermanent: boolean): Hint | undefined
 }
 
 /**
@@ -25,8 +27,9 @@ export const checkChildren = async (
   docker: Docker,
   { id, name }: { id: string; name: string },
   { timeoutMs, requireAll, progress, hint }: CheckChildrenOptions,
-  { err, signal }: Pick<OperationContext, 'err' | 'signal'>,
+  context: Pick<OperationContext, 'err' | 'signal' | 'engine'>,
 ): Promise<void> => {
+  const { err, signal } = context
   const { isUp, down } = await watchChildren(docker, id, {
     timeoutMs: requireAll ? timeoutMs : QUICK_CHECK_MS,
     stopOnFailure: !requireAll,
@@ -43,5 +46,5 @@ export const checkChildren = async (
       hint: hint(down.some(hasGivenUp)),
     })
   }
-  if (down.length > 0) err.line(`to watch the children: serfnode logs -f ${name}`)
+  if (down.length > 0) err.line(`to watch the children: ${commandPrefix(context)} logs -f ${name}`)
 }

@@ -62,7 +62,12 @@ export const createNode = async (
         'exists',
         `start the node: a container named ${node.name} already exists`,
         {
-          hint: `choose another --name; or stop it and take its place with --replace, or remove it: serfnode rm ${node.name}`,
+          hint: [
+            {
+              text: 'choose another --name; or stop it and take its place with --replace, or remove it',
+              command: `serfnode rm ${node.name}`,
+            },
+          ],
         },
       )
     })

@@ -2,6 +2,7 @@ import type { Docker } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { logLines } from '../../drivers/docker/log-lines.ts'
 import { CommandError } from '../../lib/command-error.ts'
+import type { NextStep } from '../../lib/steps.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { type Screen, warn } from '../../lib/terminal/screen.ts'
 import type { ReportedChild } from '../../views/node-status.ts'
@@ -12,13 +13,17 @@ import { createProgramLineFormatter } from '../logs/program-line.ts'
 import type { NodeStartResult } from './wait-until-up.ts'
 import { fetchNodeStatus, hasFailed } from './watch-children.ts'
 
-const retryingHint = (name: string): string =>
-  `it keeps trying; watch it with: serfnode logs -f ${name}; to remove it: serfnode rm ${name}`
+const retryingHint = (name: string): NextStep[] => [
+  { text: 'it keeps trying; watch it with', command: `serfnode logs -f ${name}` },
+  { text: 'to remove it', command: `serfnode rm ${name}` },
+]
 
-const gaveUpHint = (name: string): string =>
-  `the child will not be restarted; to see the log: serfnode logs ${name}; to remove the node: serfnode rm ${name}`
+const gaveUpHint = (name: string): NextStep[] => [
+  { text: 'the child will not be restarted; to see the log', command: `serfnode logs ${name}` },
+  { text: 'to remove the node', command: `serfnode rm ${name}` },
+]
 
-export const nextStepHint = (name: string, isPermanent: boolean): string =>
+export const nextStepHint = (name: string, isPermanent: boolean): NextStep[] =>
   isPermanent ? gaveUpHint(name) : retryingHint(name)
 
 /**

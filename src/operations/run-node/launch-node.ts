@@ -1,3 +1,4 @@
+import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { resolveEngineAddress } from '../../connect/engine/connect.ts'
 import { listNodes } from '../../connect/nodes/nodes.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
@@ -108,7 +109,7 @@ const startNew = async (
   const result = await waitUntilUp(docker, id, session)
   progress.done()
   if (result.type === 'interrupted') {
-    err.line(`node ${name} is still starting; to remove it: serfnode rm ${name}`)
+    err.line(`node ${name} is still starting; to remove it: ${commandPrefix(session)} rm ${name}`)
     return false
   }
   if (result.type !== 'up') {
@@ -145,7 +146,12 @@ const requireImage = async (
         cause,
         // `denied` means that the registry needs a login, so this hint would mislead.
         ...(!isDockerError(cause, 'denied') && {
-          hint: 'check the name with: docker images; or build the image with: serfnode build',
+          hint: [
+            {
+              text: 'check the name with: docker images; or build the image with',
+              command: 'serfnode build',
+            },
+          ],
         }),
       })
     })

@@ -50,12 +50,16 @@ export const findComposeContainers = (
 export const runByComposeError = (project: string): CommandError =>
   new CommandError('conflict', `project ${project} is run by Docker Compose`, {
     hint: [
-      'to move it to Serfnode with all its volumes: serfnode up --take-over',
-      'do not remove its containers first: that would leave their anonymous volumes behind',
-    ].join('\n'),
+      [{ text: 'to move it to Serfnode with all its volumes', command: 'serfnode up --take-over' }],
+      [
+        {
+          text: 'do not remove its containers first: that would leave their anonymous volumes behind',
+        },
+      ],
+    ],
   })
 
 export const unfinishedError = (project: string): CommandError =>
   new CommandError('conflict', `the take-over of ${project} from Docker Compose has not finished`, {
-    hint: 'to finish it: serfnode up --take-over',
+    hint: [{ text: 'to finish it', command: 'serfnode up --take-over' }],
   })

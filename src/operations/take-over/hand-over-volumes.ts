@@ -63,7 +63,12 @@ export const assertWithVolumes = (
   if (!entry) return
   const message = `the successor of ${entry.name} is placed on another host, without its volumes`
   throw new CommandError('conflict', message, {
-    hint: 'that host may have data of an earlier deployment; see: serfnode volume ls',
+    hint: [
+      {
+        text: 'that host may have data of an earlier deployment; see',
+        command: 'serfnode volume ls',
+      },
+    ],
   })
 }
 
@@ -82,12 +87,13 @@ export const describeUnusedVolumes = async (
   docker: Docker,
   { containers }: Journal,
   specs: Specs,
+  serfnode: string,
 ): Promise<string[]> => {
   const replicas = await docker.listContainers({ all: true, labels: [LABEL.replica] })
   const mounted = replicas.flatMap(({ Mounts }) => Mounts.map(({ Name }) => Name))
   return containers.flatMap(({ name, service, number, volumes }) => {
     const isAboveScale = number > (specs[service]?.replicas ?? number)
-    const advice = isAboveScale ? `; to use it: serfnode scale ${service}=${number}` : ''
+    const advice = isAboveScale ? `; to use it: ${serfnode} scale ${service}=${number}` : ''
     return volumes
       .filter((volume) => !mounted.includes(volume))
       .map((volume) => `volume ${volume} of ${name} is kept, but no replica mounts it${advice}`)

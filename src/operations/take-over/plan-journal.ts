@@ -48,10 +48,16 @@ const assertOneSetOfData = (alsoDeployed: readonly JournalEntry[]): void => {
   const message = `both Serfnode and Docker Compose have ${service}, each with its own anonymous volumes`
   throw new CommandError('conflict', message, {
     hint: [
-      `to go on with Serfnode's data, which gives up Compose's: docker rm -f ${name}`,
+      [{ text: `to go on with Serfnode's data, which gives up Compose's: docker rm -f ${name}` }],
       // Of two anonymous volumes, a replica inherits the one that was in use last.
-      `with Compose's instead, while ${project} is down: stop its containers, run serfnode down ${service}, start ${name} again, and repeat this command`,
-    ].join('\n'),
+      [
+        {
+          text: `with Compose's instead, while ${project} is down: stop its containers, and run`,
+          command: `serfnode down ${service}`,
+        },
+        { text: `then start ${name} again, and repeat this command` },
+      ],
+    ],
   })
 }
 

@@ -2,6 +2,7 @@
 // are ready, and until then a failure brings them back.
 
 import type { HostClient } from '../../connect/api/host-client.ts'
+import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
 import { replicaKey } from '../../lib/replica-key.ts'
@@ -109,18 +110,23 @@ const giveBack = async (
     err.line(`Docker Compose has ${project} as before`)
   } catch (error) {
     warn(err, printable(`could not give ${project} back: ${describeError(error)}`))
-    warn(err, `${project} may be down, but all volumes are kept; to go on: serfnode up --take-over`)
+    warn(
+      err,
+      `${project} may be down, but all volumes are kept; to go on: ${commandPrefix(context)} up --take-over`,
+    )
   }
 }
 
 const finish = async (
   { project, specs, host: { docker } }: TakeOver,
   journal: Journal,
-  { err }: OperationContext,
+  context: OperationContext,
 ): Promise<void> => {
+  const { err } = context
   for (const { id } of journal.containers)
     await ignoreNotFound(docker.removeContainer(id, { force: true }))
-  for (const line of await describeUnusedVolumes(docker, journal, specs)) warn(err, printable(line))
+  for (const line of await describeUnusedVolumes(docker, journal, specs, commandPrefix(context)))
+    warn(err, printable(line))
   await removeJournal(docker, project)
   if (!err.hidesProgress) err.line(`took over ${project} from Docker Compose`)
 }

@@ -1,3 +1,5 @@
+import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
+import { formatAdvice } from '../../lib/steps.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
@@ -7,7 +9,7 @@ import type { Question, Verdict } from './plan/verdict.ts'
 
 export type ConfirmDeps = {
   progress: Progress
-  context: Pick<OperationContext, 'stdin' | 'err' | 'signal'>
+  context: Pick<OperationContext, 'stdin' | 'err' | 'signal' | 'engine'>
 }
 
 /** Prints each warning, asks each question and throws the first refusal. Returns the questions that got a yes. */
@@ -20,7 +22,7 @@ export const confirmVerdicts = async (
     progress.done()
     if (verdict.type === 'refusal') throw verdict.error
     if (verdict.type === 'warning') {
-      warn(context.err, printable(verdict.text))
+      warn(context.err, printable(formatAdvice(verdict, commandPrefix(context))))
       continue
     }
     const answer = await confirm(printable(verdict.text), context)

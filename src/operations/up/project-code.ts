@@ -2,6 +2,7 @@
 
 import { readFile } from 'node:fs/promises'
 import { extname, posix, relative } from 'node:path'
+import type { Hint } from '../../lib/command-error.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
 import { compileTemplate } from '../../lib/template.ts'
@@ -26,7 +27,7 @@ const MAX_HANDLER_BYTES = 2 * 1024 * 1024
 const MAX_TEMPLATE_LENGTH = 500_000
 
 /** Makes the error for a value of the Compose file. */
-type Refusal = (message: string, hint?: string) => CommandError
+type Refusal = (message: string, hint?: Hint) => CommandError
 
 const refusalAt =
   ({ source }: LoadedProject, path: KeyPath): Refusal =>
@@ -82,10 +83,12 @@ const readTemplate = async (
 export const checkExtensions = (project: LoadedProject, name: string, spec: ServiceSpec): void => {
   const at = (key: string): Refusal => refusalAt(project, ['services', name, 'x-serfnode', key])
   if (spec.uses_api && routedAttachments(spec.networking).length === 0) {
-    throw at('api')(
-      'the service is on no network that spans the hosts',
-      'add it to one, such as default, or publish the API: serfnode host set api_publish=7381',
-    )
+    throw at('api')('the service is on no network that spans the hosts', [
+      {
+        text: 'add it to one, such as default, or publish the API',
+        command: 'serfnode host set api_publish=7381',
+      },
+    ])
   }
   const obstacle = spec.autoscale && findAutoscaleObstacle(spec)
   if (obstacle) throw at('autoscale')(`${name} cannot be autoscaled, because ${obstacle}`)

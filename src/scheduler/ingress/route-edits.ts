@@ -8,6 +8,7 @@ import {
   describeIngressPort,
   findPublishedPort,
   findRoutingObstacle,
+  MOVE_INGRESS,
 } from '../../spec/ingress/check-routes.ts'
 import {
   type IngressRequest,
@@ -66,16 +67,19 @@ export const prepareRoutes = (
     )
   const [problem] = problems
   if (problem) {
-    const { service, index, key, message } = problem
+    const { service, index, key, message, steps } = problem
     throw new SchedulerError(
       'conflict',
       `${project}/${service}: ingress.${index}.${key}: ${message}`,
+      { steps },
     )
   }
   for (const [name, spec] of routes.length > 0 ? Object.entries(services) : []) {
     const port = findPublishedPort(spec, ports)
     if (port)
-      throw new SchedulerError('conflict', `${project}/${name}: ${describeIngressPort(port)}`)
+      throw new SchedulerError('conflict', `${project}/${name}: ${describeIngressPort(port)}`, {
+        steps: [MOVE_INGRESS],
+      })
   }
   return () => {
     for (const [name, list] of Object.entries(request.routes)) {

@@ -73,7 +73,7 @@ export const findRoutingObstacle = (
   if (isJob(spec))
     return 'a job cannot have a route, because it does not keep running; remove ingress'
   if (!networking)
-    return 'a host is too old for Compose networks, which a route needs; update it with: serfnode upgrade'
+    return 'a host is too old for Compose networks, which a route needs; upgrade it first'
   const ownerName = networking.namespaces?.network
   if (ownerName !== undefined) {
     const { [ownerName]: owner, ...others } = siblings
@@ -96,8 +96,11 @@ export const findPublishedPort = (
     ({ port, protocol }) => protocol === 'tcp' && ports.includes(port),
   )?.port
 
-export const MOVE_INGRESS =
-  'take every site of the cluster off ports 80 and 443, where visitors and certificate authorities expect it: serfnode host set ingress_ports=8080,8443'
+export const MOVE_INGRESS = {
+  text: 'or take every site of the cluster off ports 80 and 443, where visitors and certificate authorities expect it',
+  command: 'serfnode host set ingress_ports=8080,8443',
+}
 
+/** Its further step is `MOVE_INGRESS`. */
 export const describeIngressPort = (port: number): string =>
-  `ingress has port ${port} while any route exists; publish another, or ${MOVE_INGRESS}`
+  `ingress has port ${port} while any route exists; publish another`

@@ -1,6 +1,8 @@
 // The field `ingress` of an `up` and of its preview.
+
 import * as v from 'valibot'
 import { dictionary, readonlyArray } from '../../lib/json-schemas.ts'
+import type { NextStep } from '../../lib/steps.ts'
 import { AcmeDnsSchema } from './acme-dns.ts'
 import { RouteSchema } from './routes.ts'
 
@@ -15,4 +17,10 @@ export const IngressRequestSchema = v.strictObject({
 export type IngressRequest = v.InferOutput<typeof IngressRequestSchema>
 
 /** What is wrong with the route at `index` of a service. `key` is that of the Compose file. */
-export type RouteProblem = { service: string; index: number; key: string; message: string }
+export type RouteProblem = {
+  service: string
+  index: number
+  key: string
+  message: string
+  steps?: readonly NextStep[] | undefined
+}

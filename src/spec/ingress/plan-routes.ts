@@ -56,9 +56,14 @@ export const planRoutes = (
       : `${message}; ${adviseOfRenaming(projectOfKey(owner))}`
   }
   const publisher = findPublisher(services, replaced, settings)
-  const message = findExcess(routes) ?? (publisher && withAdvice(...publisher))
-  if (message)
-    return { routes, problems: [{ service: first.service, index: 0, key: 'url', message }] }
+  const at = { service: first.service, index: 0, key: 'url' }
+  const excess = findExcess(routes)
+  if (excess) return { routes, problems: [{ ...at, message: excess }] }
+  if (publisher)
+    return {
+      routes,
+      problems: [{ ...at, message: withAdvice(...publisher), steps: [MOVE_INGRESS] }],
+    }
 
   // A route that lost a partition is no rival, unless this change would let it win.
   const served = [...resolveRoutes(stored).served, ...resolveRoutes(routes).served].filter(isKept)
@@ -96,7 +101,7 @@ const findPublisher = (
     const port = findPublishedPort(spec, Object.values(ports))
     if (port)
       return [
-        `ingress needs port ${port}, which ${key} publishes; give that service a route or another port, or ${MOVE_INGRESS}`,
+        `ingress needs port ${port}, which ${key} publishes; give that service a route or another port`,
         key,
       ]
   }

@@ -139,7 +139,9 @@ describe('adding several machines', () => {
       interrupt?.abort()
       throw new CommandError('failed', 'no room')
     }
-    return outputOf((context) => addInTurn({ all }, add, context), { signal: interrupt?.signal })
+    return outputOf((context) => addInTurn({ all }, add, { ...context, engine: {} }), {
+      signal: interrupt?.signal,
+    })
   }
 
   test('goes on after a failure, and then fails with the list of hosts', async () =>

@@ -188,7 +188,7 @@ describe('the node of a host without an app', () => {
     return {
       ...h1,
       ...cluster,
-      list: async () => listIdleHostData(await requireHost(h1.context())),
+      list: async () => listIdleHostData(await requireHost(h1.context()), 'serfnode'),
     }
   }
 

@@ -53,7 +53,11 @@ const run = async (situation: Situation): Promise<string[]> => {
   await awaitCopies(
     [{ project: 'shop', name: 'web', mounts } as unknown as ServiceView],
     { specs, host: { hosts: async () => cluster } as unknown as HostClient },
-    { err: { line, paint: (_: string, text: string) => text }, signal } as OperationContext,
+    {
+      err: { line, paint: (_: string, text: string) => text },
+      signal,
+      engine: {},
+    } as OperationContext,
     () => engines,
   )
   return lines

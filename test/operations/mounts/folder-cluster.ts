@@ -150,7 +150,7 @@ export const openFolderCluster = async (t: TestContext, { isOnHost = false } = {
       isLocalEngine: state.isLocalEngine,
       probeProgram: 'probe',
       progress: createProgress(err),
-      context: { err, signal: state.stop.signal },
+      context: { err, signal: state.stop.signal, engine: {} },
     } as unknown as MountDeps
     const mounts = await observeMounts(project, Object.fromEntries(drafts), options, deps)
     await confirmVerdicts(judgeMounts({ project, cluster: deps.cluster, mounts }), deps)

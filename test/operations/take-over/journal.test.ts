@@ -81,7 +81,7 @@ test('the volume of a replica above the scale is named', async (t) => {
   const { plan, replica, anonymous, docker } = await setUp(t, [1, 2])
   const journal = await plan()
   await replica('shop/db/1', { mounts: [`${anonymous('1')}:/data`] })
-  const warnings = await describeUnusedVolumes(docker, journal, specsOf(1))
+  const warnings = await describeUnusedVolumes(docker, journal, specsOf(1), 'serfnode')
   assert.match(warnings.join('\n'), /^volume \w+ of db-2 is kept.*scale db=2$/)
 })
 

@@ -226,7 +226,7 @@ test('if both tools have data for a service, the advice says what each choice co
   assert.deepEqual(calls, [])
   const [own, compose] = String(Object(error).facts.hint).split('\n')
   assert.match(own!, /Serfnode's data.*gives up Compose's.*docker rm -f shop_db_1$/)
-  assert.match(compose!, /shop is down.*serfnode down db, start shop_db_1 again/)
+  assert.match(compose!, /shop is down.*serfnode down db; then start shop_db_1 again/)
 })
 
 for (const [last, startsCompose] of [

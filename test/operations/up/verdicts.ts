@@ -1,3 +1,4 @@
+import { formatAdvice } from '../../../src/lib/steps.ts'
 import { createProgress } from '../../../src/lib/terminal/progress.ts'
 import { type ConfirmDeps, confirmVerdicts } from '../../../src/operations/up/confirm-verdicts.ts'
 import type { Verdict } from '../../../src/operations/up/plan/verdict.ts'
@@ -14,4 +15,4 @@ export const firstRefusal = (verdicts: readonly Verdict[]): string => {
 }
 
 export const listWarnings = (verdicts: readonly Verdict[]): string[] =>
-  verdicts.flatMap((verdict) => (verdict.type === 'warning' ? verdict.text : []))
+  verdicts.flatMap((verdict) => (verdict.type === 'warning' ? formatAdvice(verdict) : []))

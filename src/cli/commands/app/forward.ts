@@ -38,7 +38,7 @@ export const forward = defineCommand<ProjectOptions & { service: string; port: s
     const ports = parsePortPair(port)
     if (context.inNode) {
       throw new CommandError('usage', 'the loopback inside a node is not that of its machine', {
-        hint: 'run serfnode forward on your own machine, or on the host',
+        hint: 'run this command on your own machine, or on the host',
       })
     }
     context.out.line(await forwardPort({ ...options, ports }, context))

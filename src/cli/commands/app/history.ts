@@ -1,3 +1,4 @@
+import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { requireHost } from '../../../connect/nodes/find-host.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { toServiceKey } from '../../../lib/replica-key.ts'
@@ -40,7 +41,10 @@ export const history = defineCommand<HistoryCommandOptions>({
     if (service !== undefined && releases.length === 0) {
       const known = [...new Set(all.map((each) => toServiceKey(each.project, each.service)))]
       throw new CommandError('not-found', `no service ${service} has a release`, {
-        hint: known.length > 0 ? `known services: ${known.join(', ')}` : 'make one: serfnode up',
+        hint:
+          known.length > 0
+            ? `known services: ${known.join(', ')}`
+            : [{ text: 'make one', command: 'serfnode up' }],
       })
     }
     const deploys = (history.deploys ?? []).filter((deploy) =>
@@ -55,7 +59,10 @@ export const history = defineCommand<HistoryCommandOptions>({
     const kind = onlyDeploys ? 'recorded deploys' : 'releases'
     if (json) out.line(JSON.stringify(onlyDeploys ? deploys : releases, null, 2))
     else if (tables.length > 0) out.write(tables.join('\n'))
-    else err.line(`${scope ?? 'this cluster'} has no ${kind}; to make one: serfnode up`)
+    else
+      err.line(
+        `${scope ?? 'this cluster'} has no ${kind}; to make one: ${commandPrefix(context)} up`,
+      )
     return 0
   },
 })

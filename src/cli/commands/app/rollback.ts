@@ -69,5 +69,7 @@ export const rollback = defineCommand<RollbackCommandOptions>({
 
 const needsOneService = (): CommandError =>
   new CommandError('usage', '--to needs exactly one service', {
-    hint: 'each service numbers its own releases; see them with: serfnode history',
+    hint: [
+      { text: 'each service numbers its own releases; see them with', command: 'serfnode history' },
+    ],
   })

@@ -1,4 +1,6 @@
+import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../../lib/command-error.ts'
+import { formatStep } from '../../../lib/steps.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
 import {
@@ -34,12 +36,17 @@ const STATE_TEXTS: Readonly<Record<HostStatus['state'], string | undefined>> = {
   applied: undefined,
   pending: 'has not applied the settings yet',
   unreachable: 'does not answer, and applies the settings when it is back',
-  'too-old': 'runs an older Serfnode, and applies the settings after: serfnode upgrade',
+  'too-old': 'runs an older Serfnode, and applies the settings after',
 }
 
-const reportHosts = (hosts: readonly HostStatus[], { err }: CommandContext): void => {
+const reportHosts = (hosts: readonly HostStatus[], context: CommandContext): void => {
+  const { err } = context
   for (const { name, state, problems } of hosts) {
-    if (STATE_TEXTS[state]) warn(err, printable(`${name} ${STATE_TEXTS[state]}`))
+    const step = {
+      text: `${name} ${STATE_TEXTS[state]}`,
+      ...(state === 'too-old' && { command: 'serfnode upgrade' }),
+    }
+    if (STATE_TEXTS[state]) warn(err, printable(formatStep(step, commandPrefix(context))))
     for (const problem of problems) warn(err, printable(`${name}: ${problem}`))
   }
 }
@@ -114,7 +121,7 @@ export const hostSettings = defineCommand<{ json?: boolean; token?: boolean }>({
     const { api_token, ...settings } = view.settings
     if (token && api_token === undefined) {
       throw new CommandError('not-found', 'there is no token, because no API is published', {
-        hint: 'publish it with: serfnode host set api_publish=7381',
+        hint: [{ text: 'publish it with', command: 'serfnode host set api_publish=7381' }],
       })
     }
     if (token) context.out.line(printable(api_token ?? ''))

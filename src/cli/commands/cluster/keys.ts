@@ -62,7 +62,7 @@ const rotate = async (json: boolean, context: CommandContext): Promise<void> => 
   const { out } = context
   const rotated = await createAgentClient(context, 'rotate the gossip key', {
     timeoutMs: ROTATE_TIMEOUT_MS,
-    hint: 'it may still be in progress; check with: serfnode keys',
+    hint: [{ text: 'it may still be in progress; check with', command: 'serfnode keys' }],
   }).post('/v1/keys/rotate')
   if (json) {
     out.line(JSON.stringify(rotated))

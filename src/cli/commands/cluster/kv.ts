@@ -93,7 +93,7 @@ export const kv = defineCommand<KvCommandOptions>({
     const [item] = (await storeReader(context).get('/v1/kv', { key })).items
     if (!item)
       throw new CommandError('not-found', `there is no key ${key}`, {
-        hint: 'to list them: serfnode kv ls',
+        hint: [{ text: 'to list them', command: 'serfnode kv ls' }],
       })
     if (json) out.line(JSON.stringify(item, null, 2))
     else if (out.columns === undefined) out.line(item.value.replace(/\n$/, ''))

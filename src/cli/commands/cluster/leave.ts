@@ -21,7 +21,7 @@ export const leave = defineCommand<{ name?: string; yes?: boolean }>({
   run: async ({ name, yes }, context) => {
     if (context.inNode)
       throw new CommandError('usage', 'a node cannot remove itself', {
-        hint: 'on its host: serfnode leave',
+        hint: [{ text: 'on its host', command: 'serfnode leave', is_local: true }],
       })
     const command = [commandPrefix(context), 'leave', ...(name ? [name] : [])].join(' ')
     const consent: Consent = async (consequence) =>

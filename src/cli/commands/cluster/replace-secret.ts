@@ -3,6 +3,7 @@
 import type { ReplacementReport } from '../../../cluster/secret/replace/replace-secret.ts'
 import { decodeToken } from '../../../cluster/secret/token.ts'
 import { createAgentClient } from '../../../connect/api/agent-client.ts'
+import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { describeError } from '../../../lib/errors.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
@@ -32,17 +33,22 @@ export const replaceSecret = async (
   const print = (lines: readonly string[]): void => {
     if (!json) for (const line of lines) context.out.line(printable(line))
   }
-  print(describeReplacement(report))
+  print(describeReplacement(report, commandPrefix(context)))
   const ingress = await awaitIngressKeys(() => fetchIngressKeys(context, readSecretId), {
     ...INGRESS_WAIT,
     signal: context.signal,
     onPending: () => context.err.line('waiting for the hosts to replace the keys of HTTPS'),
   })
-  print([...describeKeyProgress(ingress), ...describeUserSteps(ingress)])
+  print([...describeKeyProgress(ingress), ...describeUserSteps(ingress, commandPrefix(context))])
   if (json) context.out.line(JSON.stringify({ ...report, ingress }, null, 2))
   if (isFinished(ingress)) return
   throw new CommandError('failed', 'the secret is replaced, but old keys of HTTPS may still work', {
-    hint: 'the hosts keep trying, so do not repeat this command; follow them with: serfnode keys',
+    hint: [
+      {
+        text: 'the hosts keep trying, so do not repeat this command; follow them with',
+        command: 'serfnode keys',
+      },
+    ],
   })
 }
 
@@ -62,11 +68,11 @@ export const describeKeyProgress = (report: IngressKeysReport): string[] => {
   ]
 }
 
-export const describeUserSteps = (report: IngressKeysReport): string[] => {
+export const describeUserSteps = (report: IngressKeysReport, serfnode = 'serfnode'): string[] => {
   if (!report || 'error' in report) return []
   const root = [
     'remove the old local root wherever it is trusted',
-    '  print the new one with:  serfnode ingress root',
+    `  print the new one with:  ${serfnode} ingress root`,
   ]
   return [
     ...about(
@@ -81,33 +87,33 @@ export const describeUserSteps = (report: IngressKeysReport): string[] => {
   ]
 }
 
-const describeReplacement = (report: ReplacementReport): string[] => {
+const describeReplacement = (report: ReplacementReport, serfnode: string): string[] => {
   const { members, pending, away, shut_out } = report
   const awayOf = (...kinds: string[]): string[] =>
     away.filter(({ kind }) => kinds.includes(kind)).map(({ name }) => name)
   return [
-    `replaced the secret on ${members} ${members === 1 ? 'member' : 'members'}; print the new token with: serfnode token`,
+    `replaced the secret on ${members} ${members === 1 ? 'member' : 'members'}; print the new token with: ${serfnode} token`,
     ...about(pending, 'accept the old token until they have switched, which they do by themselves'),
     ...about(
       shut_out,
       'shut out',
-      'a host still reaches the Compose networks until:  serfnode host rm NAME',
+      `a host still reaches the Compose networks until:  ${serfnode} host rm NAME`,
     ),
     ...about(
       awayOf('host', 'node'),
       'away, and cut off until they get the new token',
-      'here:   serfnode token > cluster.token',
+      `here:   ${serfnode} token > cluster.token`,
       'there:  serfnode keys rejoin < cluster.token',
     ),
     ...about(
       awayOf('host'),
       'hosts that still reach the Compose networks',
-      'if one will not come back:  serfnode host rm NAME',
+      `if one will not come back:  ${serfnode} host rm NAME`,
     ),
     ...about(
       awayOf('serf'),
       'plain Serf agents, cut off until they get the new keys',
-      'restart them with the output of:  serfnode keys export',
+      `restart them with the output of:  ${serfnode} keys export`,
     ),
   ]
 }
@@ -118,12 +124,19 @@ export const rejoin = async (context: CommandContext): Promise<void> => {
     decodeToken(token)
   } catch (error) {
     throw new CommandError('usage', token ? describeError(error) : 'there is no token on stdin', {
-      hint: 'on a member with the new secret: serfnode token > FILE; then here: serfnode keys rejoin < FILE',
+      hint: [
+        {
+          text: 'on a member with the new secret',
+          command: 'serfnode token > FILE',
+          is_local: true,
+        },
+        { text: 'then here', command: 'serfnode keys rejoin < FILE' },
+      ],
     })
   }
   const agent = createAgentClient(context, 'rejoin the cluster', {
     timeoutMs: TIMEOUT_MS,
-    hint: 'it may have worked anyway; check with: serfnode status',
+    hint: [{ text: 'it may have worked anyway; check with', command: 'serfnode status' }],
   })
   await agent.post('/v1/keys/rejoin', { token })
   context.err.line('this node uses the new secret; other nodes on its engine follow by themselves')

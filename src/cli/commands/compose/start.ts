@@ -32,7 +32,7 @@ export const composeStart = defineComposeCommand<WaitOptions & { services: strin
         'not-found',
         `${services.join(', ') || name} has no container to start`,
         {
-          hint: 'create them with: serfnode compose up -d',
+          hint: [{ text: 'create them with', command: 'serfnode compose up -d' }],
         },
       )
     }

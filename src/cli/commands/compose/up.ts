@@ -64,8 +64,7 @@ export const composeUp = defineComposeCommand<UpCommandOptions>({
   ],
   flagAliases: { '--y': '--yes' },
   unsupported: {
-    '-w, --watch':
-      'bind-mount the sources, or after each change use: serfnode compose up -d --build',
+    '-w, --watch': 'bind-mount the sources, or after each change use: compose up -d --build',
     '--menu': 'leave it out; Ctrl-C stops the services',
   },
   examples: [

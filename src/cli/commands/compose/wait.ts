@@ -30,7 +30,7 @@ export const composeWait = defineComposeCommand<{ services: string[]; downProjec
         'not-found',
         `no container of ${services.join(', ') || name} runs or has run`,
         {
-          hint: 'see their states with: serfnode compose ps -a',
+          hint: [{ text: 'see their states with', command: 'serfnode compose ps -a' }],
         },
       )
     }

@@ -1,3 +1,4 @@
+import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { requireHost } from '../../../connect/nodes/find-host.ts'
 import { createProgress } from '../../../lib/terminal/progress.ts'
 import { checkSettings } from '../../../operations/doctor/check-settings.ts'
@@ -22,8 +23,9 @@ export const doctor = defineCommand<{ json?: boolean }>({
     const { out, err, signal } = context
     const progress = createProgress(err)
     const node = await requireHost(context)
-    const observations = await examineCluster([node], { progress, signal })
-    const findings = [...judgeCluster(observations), ...(await checkSettings(node))]
+    const prefix = json ? undefined : commandPrefix(context)
+    const observations = await examineCluster([node], { progress, signal, commandPrefix: prefix })
+    const findings = [...judgeCluster(observations), ...(await checkSettings(node, prefix))]
     const hasFailed = findings.some(isFailed)
     if (json) out.line(JSON.stringify({ ok: !hasFailed, findings }, null, 2))
     else for (const line of formatFindings(findings, out.paint)) out.line(line)

@@ -48,7 +48,7 @@ const createRun =
     }
     await createAgentClient(context, `${verb} the node`, {
       timeoutMs: DRAIN_TIMEOUT_MS,
-      hint: 'it may still be in progress; check with: serfnode ps',
+      hint: [{ text: 'it may still be in progress; check with', command: 'serfnode ps' }],
     }).post(`/v1/${verb}`)
     return 0
   }

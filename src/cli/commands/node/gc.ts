@@ -1,3 +1,4 @@
+import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { SILENT_LOG } from '../../../lib/log.ts'
 import type { CollectedContainer } from '../../../operations/gc/collect-containers.ts'
 import { collectGarbage } from '../../../operations/gc/collect-garbage.ts'
@@ -44,7 +45,8 @@ const confirmRemoval = async (
 ): Promise<boolean> => {
   const what = removable.length === 1 ? 'this volume' : `these ${removable.length} volumes`
   const answer = await confirm(`remove ${what} with all data?`, context)
-  if (answer === undefined) context.err.line('to remove them with all data: serfnode gc --volumes')
+  if (answer === undefined)
+    context.err.line(`to remove them with all data: ${commandPrefix(context)} gc --volumes`)
   return answer ?? false
 }
 

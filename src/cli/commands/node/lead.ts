@@ -29,7 +29,7 @@ const leadFromInside = async (
   context: CommandContext,
 ): Promise<string> => {
   const agent = createAgentClient(context, 'lead the role', {
-    hint: 'it may have worked anyway; check with: serfnode status',
+    hint: [{ text: 'it may have worked anyway; check with', command: 'serfnode status' }],
   })
   const { role } = await agent.get('/v1/node')
   if (name !== undefined && name !== role && !(await isLocalNode(name, context))) {

@@ -60,7 +60,7 @@ const toFilter = (
   ...(tag && { tags: parseTags(tag) }),
 })
 
-const NO_MEMBER_HINT = 'list the members with: serfnode members'
+const NO_MEMBER_HINT = [{ text: 'list the members with', command: 'serfnode members' }]
 
 const asCommandError = (error: unknown): unknown => {
   if (error instanceof CommandError && error.code === 'not-found') {

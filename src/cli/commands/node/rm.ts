@@ -1,11 +1,14 @@
+import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { HOST_NODE } from '../../../operations/hosts/host-node.ts'
 import { removeNodes } from '../../../operations/run-node/remove-nodes.ts'
 import { argument, defineCommand, option } from '../../command.ts'
 
 type RmCommandOptions = { nodes: string[]; volumes?: boolean; force?: boolean }
 
-const HOST_STATE_NOTICE = `the services of this host keep running; to remove those of a project: serfnode down; to remove all, with their networks: serfnode leave
-the volume ${HOST_NODE} remembers them and the other hosts for the next serfnode up; to forget them, with the cluster's secret: docker volume rm ${HOST_NODE}`
+const describeHostState = (
+  serfnode: string,
+): string => `the services of this host keep running; to remove those of a project: ${serfnode} down; to remove all, with their networks: ${serfnode} leave
+the volume ${HOST_NODE} remembers them and the other hosts for the next up; to forget them, with the cluster's secret: docker volume rm ${HOST_NODE}`
 
 export const rm = defineCommand<RmCommandOptions>({
   summary: 'remove nodes with their children',
@@ -27,7 +30,7 @@ export const rm = defineCommand<RmCommandOptions>({
   run: async ({ nodes: names, volumes = false, force = false }, context) => {
     const onRemoved = (container: string) => context.out.line(container)
     const { keepsHostState } = await removeNodes(names, { volumes, force, onRemoved }, context)
-    if (keepsHostState) context.err.line(HOST_STATE_NOTICE)
+    if (keepsHostState) context.err.line(describeHostState(commandPrefix(context)))
     return 0
   },
 })

@@ -1,5 +1,7 @@
 // The checks of `host add` that come before any change.
+
 import { createHostClient, type HostClient } from '../../../connect/api/host-client.ts'
+import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { isHostReachable } from '../../../connect/engine/host-engines.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import type { OperationContext } from '../../context.ts'
@@ -59,11 +61,14 @@ export const findProblems = async (
 /** Reports all problems at once, so that the user need not find them one run at a time. */
 export const assertNoProblems = (
   problems: readonly unknown[],
-  { err }: Pick<OperationContext, 'err'>,
+  context: Pick<OperationContext, 'err' | 'engine'>,
 ): void => {
   if (problems.length === 0) return
   if (problems.length === 1) throw problems[0]
-  for (const line of problems.flatMap((problem) => formatError(problem, err))) err.line(line)
+  for (const line of problems.flatMap((problem) =>
+    formatError(problem, context.err, commandPrefix(context)),
+  ))
+    context.err.line(line)
   throw new CommandError('failed', `found ${problems.length} problems, and changed no machine`, {
     hint: 'after fixing them, repeat this command',
   })

@@ -1,8 +1,10 @@
 // Where `host add --new` begins, or continues what an earlier run began.
+
 import { createHostClient } from '../../../connect/api/host-client.ts'
 import { findNodeOutage } from '../../../connect/nodes/find-host.ts'
 import type { ContainerInspect, Docker } from '../../../drivers/docker/client.ts'
 import { CommandError } from '../../../lib/command-error.ts'
+import { formatAdvice } from '../../../lib/steps.ts'
 import { LABEL } from '../../../runtime/labels.ts'
 import { type ClusterIdentity, findClusterIdentity } from '../../../spec/compose/cluster-name.ts'
 import { awaitCluster } from '../../hosts/await-cluster.ts'
@@ -19,7 +21,7 @@ export const readMembership = async (
 ): Promise<Membership> => {
   if (!node) return { type: 'none' }
   const outage = findNodeOutage(node)
-  if (outage) throw new CommandError('no-node', `on ${at}, ${outage}`)
+  if (outage) throw new CommandError('no-node', `on ${at}, ${formatAdvice(outage)}`)
   const client = createHostClient(docker, node.Id, signal)
   const { hosts, excluded } = await awaitCluster(client)
   if (excluded !== undefined) return { type: 'none' }

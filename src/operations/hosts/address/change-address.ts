@@ -2,6 +2,7 @@
 // it, so the other hosts try it first.
 
 import type { HostClient } from '../../../connect/api/host-client.ts'
+import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { describeUnreachable, isHostReachable } from '../../../connect/engine/host-engines.ts'
 import { ignoreMissingRoute } from '../../../connect/legacy/missing-routes.ts'
 import { requireHostNode } from '../../../connect/nodes/find-host.ts'
@@ -64,8 +65,9 @@ export const findNamedHost = (hosts: readonly AddressedHost[], name: string): Ad
 export const changeHostAddress = async (
   client: HostClient,
   { name, address: wanted, force }: { name: string; address: string; force: boolean },
-  { err, signal }: OperationContext,
+  context: OperationContext,
 ): Promise<string> => {
+  const { err, signal } = context
   const hosts = await listAddressedHosts(client)
   const host = findNamedHost(hosts, name)
   assertReachable(host, wanted)
@@ -110,7 +112,7 @@ export const changeHostAddress = async (
     const wasPrivate = addresses.length > 0 && addresses.every(isPrivateIpv4)
     if (wasPrivate && !isPrivateIpv4(address)) warn(err, printable(describeExposed(host)))
     for (const other of hosts.filter((each) => !isHostReachable(each) && !each.left))
-      warn(err, printable(describeAbsent(other)))
+      warn(err, printable(describeAbsent(other, commandPrefix(context))))
     return address
   } finally {
     progress.done()
@@ -135,8 +137,8 @@ const findObjection = async (
 const describeExposed = ({ name }: AddressedHost): string =>
   `the cluster's ports of ${name} are now open at a public address; limit them to your hosts in the provider's firewall`
 
-const describeAbsent = (host: AddressedHost): string =>
-  `${host.name} ${describeUnreachable(host)}, so it has not tried this; if its own address changes too, connect it again with: serfnode host add ITS_ADDRESS`
+const describeAbsent = (host: AddressedHost, serfnode: string): string =>
+  `${host.name} ${describeUnreachable(host)}, so it has not tried this; if its own address changes too, connect it again with: ${serfnode} host add ITS_ADDRESS`
 
 const assertReachable = (host: AddressedHost, address: string): void => {
   if (isHostReachable(host)) return
@@ -179,8 +181,13 @@ const notSeenError = ({ name, gossip }: AddressedHost, address: string): Command
     'failed',
     printable(`${name} has saved ${address}, but the hosts do not all see each other`),
     {
-      hint: printable(
-        `see why with: serfnode doctor; to go back, run on ${name}: serfnode host address ${name} ${gossip?.addr ?? AUTOMATIC}`,
-      ),
+      hint: [
+        { text: 'see why with', command: 'serfnode doctor' },
+        {
+          text: `to go back, run on ${name}`,
+          command: `serfnode host address ${name} ${gossip?.addr ?? AUTOMATIC}`,
+          is_local: true,
+        },
+      ],
     },
   )

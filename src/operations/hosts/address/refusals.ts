@@ -43,7 +43,7 @@ export const membersUnreachableError = (
   port: number,
 ): CommandError =>
   new CommandError('failed', `${machine} cannot connect to any host: ${targets.join(', ')}`, {
-    hint: `${firewallHint(port)}\nif it has no route to these addresses, give the hosts others (serfnode host address), or ${VPN_HINT}`,
+    hint: `${firewallHint(port)}\nif it has no route to these addresses, give the hosts others (host address), or ${VPN_HINT}`,
   })
 
 export const floatingAddressError = (address: string): CommandError =>

@@ -131,7 +131,14 @@ const reviveNode = async (
     if (!State.Running || State.Restarting) return undefined
     throw new CommandError('failed', 'the node of this host does not answer', {
       cause,
-      hint: `see why, on that machine: serfnode status\nto leave without it, which stops its services without a handover: docker rm --force ${Name.slice(1)}, then repeat this command`,
+      hint: [
+        [{ text: 'see why, on that machine', command: 'serfnode status', is_local: true }],
+        [
+          {
+            text: `to leave without it, which stops its services without a handover: docker rm --force ${Name.slice(1)}, then repeat this command`,
+          },
+        ],
+      ],
     })
   }
 }

@@ -58,5 +58,5 @@ export const checkOldProxies = ({
   if (!hasRoute || old.length === 0) return []
   const names = old.map(({ name }) => name).join(', ')
   const text = `the Serfnode on ${names} is too old to run the proxy of ingress`
-  return [warning(`${text}; ${describeUpdates(old)}`)]
+  return [warning(text, describeUpdates(old))]
 }

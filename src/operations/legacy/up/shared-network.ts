@@ -33,7 +33,7 @@ export const chooseBesideOldHosts = async (
       'conflict',
       `${project.name} has its own networks, but ${cause}`,
       {
-        hint: `${hint}; or run this command on another host`,
+        hint: [...hint, { text: 'or run this command on another host' }],
       },
     )
     return { verdicts: [refusal(error)] }
@@ -41,17 +41,22 @@ export const chooseBesideOldHosts = async (
   const services = await host.services()
   if (services.some((service) => service.project === project.name && service.networks))
     return {
-      verdicts: [warning(`${cause}, so no service of ${project.name} can run there; ${hint}`)],
+      verdicts: [warning(`${cause}, so no service of ${project.name} can run there`, hint)],
     }
   const { findLegacyObstacles, toLegacySpec } = await import(
     '../../../spec/legacy/shared-network-spec.ts'
   )
   const obstacles = findLegacyObstacles(project).map(({ path, message }) => ({
     path,
-    message: `${message} cannot run while ${cause}; ${hint}`,
+    message: `${message} cannot run while ${cause}`,
+    steps: hint,
   }))
-  const text = `${cause}, so ${project.name} runs on the one network that all projects share: ${LEGACY_LIMITS}; ${hint}, then run serfnode up again`
-  return { convert: toLegacySpec, verdicts: [...refuseFindings(project, obstacles), warning(text)] }
+  const text = `${cause}, so ${project.name} runs on the one network that all projects share: ${LEGACY_LIMITS}`
+  const steps = [...hint, { text: 'then repeat this command' }]
+  return {
+    convert: toLegacySpec,
+    verdicts: [...refuseFindings(project, obstacles), warning(text, steps)],
+  }
 }
 
 /**

@@ -82,9 +82,11 @@ const findAbsentOwners = (service: ComposeService, absent: readonly string[]): F
       .filter((source) => !source.startsWith('container:'))
       .map((source) => ({ key: 'volumes_from', owner: source.split(':')[0] })),
   ].flatMap(({ key, owner = '' }) =>
-    findIf(
-      absent.includes(owner),
-      [key],
-      `${owner} has no container; start it with: serfnode up ${owner}`,
-    ),
+    absent.includes(owner)
+      ? {
+          path: [key],
+          message: `${owner} has no container`,
+          steps: [{ text: 'start it with', command: `serfnode up ${owner}` }],
+        }
+      : [],
   )

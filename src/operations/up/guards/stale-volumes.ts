@@ -24,6 +24,6 @@ export const observeStaleVolumes = async (
 
 export const refuseStaleVolumes = (up: { staleVolumes: readonly StaleVolume[] }): Verdict[] =>
   up.staleVolumes.map(({ conversion, reason }) => {
-    const hint = `copy the folder again: ${toConvertCommand(conversion)}`
+    const hint = [{ text: 'copy the folder again', command: toConvertCommand(conversion) }]
     return refusal(new CommandError('conflict', reason, { hint }))
   })

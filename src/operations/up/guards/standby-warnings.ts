@@ -1,5 +1,6 @@
 // What a file asks of standby copies that this cluster cannot give. Hosts may be added later, so `up` goes on.
 
+import type { Advice } from '../../../lib/steps.ts'
 import type { StandbyPolicy } from '../../../spec/service/standby.ts'
 import { type Verdict, warning } from '../plan/verdict.ts'
 
@@ -11,15 +12,24 @@ type Standbys = Readonly<
 type Hosts = readonly { name: string }[]
 
 export const warnOfUnmetStandby = (up: { specs: Standbys; cluster: { hosts: Hosts } }): Verdict[] =>
-  listStandbyWarnings(up.specs, up.cluster.hosts).map(warning)
+  listStandbyWarnings(up.specs, up.cluster.hosts).map(({ text, steps }) => warning(text, steps))
 
-export const listStandbyWarnings = (specs: Standbys, hosts: Hosts): string[] =>
-  Object.entries(specs).flatMap(([service, { standby }]) => {
+export const listStandbyWarnings = (specs: Standbys, hosts: Hosts): Advice[] =>
+  Object.entries(specs).flatMap(([service, { standby }]): Advice | [] => {
     if (!standby) return []
-    if (hosts.length < 2) return `${service} gets no standby copy until there is a second host`
+    if (hosts.length < 2)
+      return { text: `${service} gets no standby copy until there is a second host` }
     if (standby.host !== undefined && !hosts.some(({ name }) => name === standby.host))
-      return `${service} gets no standby copy until there is a host ${standby.host}`
+      return { text: `${service} gets no standby copy until there is a host ${standby.host}` }
     return standby.failover && hosts.length < MIN_FAILOVER_HOSTS
-      ? `${service} does not fail over by itself until there are three hosts; if its host is lost, start on the copy, without any later writes: serfnode promote ${service}`
+      ? {
+          text: `${service} does not fail over by itself until there are three hosts`,
+          steps: [
+            {
+              text: 'if its host is lost, start on the copy, without any later writes',
+              command: `serfnode promote ${service}`,
+            },
+          ],
+        }
       : []
   })

@@ -1,4 +1,5 @@
 // What a rule of `up` finds. Rules only return verdicts; `confirm-verdicts.ts` prints, asks and throws them.
+import type { Advice, NextStep } from '../../../lib/steps.ts'
 import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
 import { type Finding, locateFinding } from '../../../spec/compose/parse/context.ts'
 import { ConfigError, type ConfigProblem } from '../../../spec/yaml/config-error.ts'
@@ -13,12 +14,16 @@ export type Question = {
   removes?: readonly string[]
 }
 
-export type Verdict =
-  | { type: 'warning'; text: string }
-  | { type: 'refusal'; error: Error }
-  | Question
+export type Verdict = ({ type: 'warning' } & Advice) | { type: 'refusal'; error: Error } | Question
 
-export const warning = (text: string): Verdict => ({ type: 'warning', text })
+export const warning = (text: string, steps?: readonly NextStep[]): Verdict => ({
+  type: 'warning',
+  text,
+  steps,
+})
+
+export const toWarnings = (texts: readonly string[]): Verdict[] =>
+  texts.map((text) => warning(text))
 
 export const refusal = (error: Error): Verdict => ({ type: 'refusal', error })
 

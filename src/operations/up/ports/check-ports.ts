@@ -4,6 +4,7 @@ import { createHostClient, type HostClient } from '../../../connect/api/host-cli
 import { type HostEngine, toHostEngines } from '../../../connect/engine/cluster-engines.ts'
 import type { ContainerSummary } from '../../../drivers/docker/client.ts'
 import { CommandError } from '../../../lib/command-error.ts'
+import type { NextStep } from '../../../lib/steps.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { deadlineSignal } from '../../../lib/time.ts'
 import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
@@ -141,12 +142,18 @@ const isStarting = async (docker: HostEngine['docker'], project: string, port: W
   )
 }
 
-const advise = ({ port, project }: PortConflict): string => {
+const advise = ({ port, project, takenBy }: PortConflict): NextStep[] => {
   const freeing = 'free the port, which takes offline what is served there'
-  if (project === INGRESS_PROJECT)
-    return `give the service a route or another port; or remove all routes first, which takes their sites offline; or ${MOVE_INGRESS}`
-  if (port.isForIngress) return `${freeing}; or ${MOVE_INGRESS}`
-  return `publish another port; ${project ? adviseOfRenaming(project) : `or ${freeing}`}`
+  const search =
+    takenBy === undefined ? [{ text: 'to find the program', command: 'sudo ss -ltnup' }] : []
+  if (project === INGRESS_PROJECT) {
+    const text =
+      'give the service a route or another port; or remove all routes first, which takes their sites offline'
+    return [{ text }, MOVE_INGRESS]
+  }
+  if (port.isForIngress) return [{ text: freeing }, MOVE_INGRESS, ...search]
+  const other = project ? adviseOfRenaming(project) : `or ${freeing}`
+  return [{ text: `publish another port; ${other}` }, ...search]
 }
 
 const toError = ({ source }: LoadedProject, conflict: PortConflict): CommandError => {
@@ -159,12 +166,11 @@ const toError = ({ source }: LoadedProject, conflict: PortConflict): CommandErro
     ],
     message: `port ${formatHostPort(port)} is taken on ${host} by ${takenBy ?? 'a program'}`,
   }
-  const search = takenBy === undefined ? '; to find the program: sudo ss -ltnup' : ''
   return new CommandError(
     'conflict',
     printable(formatProblem(locateFinding(finding, source.locate))),
     {
-      hint: `no service was changed; ${advise(conflict)}${search}`,
+      hint: [{ text: 'no service was changed' }, ...advise(conflict)],
     },
   )
 }

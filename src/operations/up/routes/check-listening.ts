@@ -54,7 +54,7 @@ export const checkListening = async (
   const lines = [...problems.values()].filter(Boolean)
   if (lines.length === 0) return
   throw new CommandError('failed', lines.join('\n'), {
-    hint: 'the route is deployed; correct this, and repeat serfnode up; a program that starts slowly needs a healthcheck',
+    hint: 'the route is deployed; correct this, and repeat this command; a program that starts slowly needs a healthcheck',
   })
 }
 

@@ -85,7 +85,11 @@ export const locateRouteProblems = (
   project: LoadedProject,
   problems: readonly RouteProblem[],
 ): Finding[] =>
-  problems.map(({ message, ...place }) => ({ path: toKeyPath(project, place), message }))
+  problems.map(({ message, steps, ...place }) => ({
+    path: toKeyPath(project, place),
+    message,
+    steps,
+  }))
 
 /** The short forms have no index, or no key. */
 const toKeyPath = ({ source }: LoadedProject, { service, index, key }: RoutePlace): KeyPath => {

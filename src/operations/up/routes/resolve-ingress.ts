@@ -7,6 +7,7 @@ import {
   describeIngressPort,
   findPublishedPort,
   findRoutingObstacle,
+  MOVE_INGRESS,
 } from '../../../spec/ingress/check-routes.ts'
 import type { IngressRequest, RouteProblem } from '../../../spec/ingress/ingress-request.ts'
 import { planRoutes } from '../../../spec/ingress/plan-routes.ts'
@@ -124,5 +125,11 @@ const checkInCluster = async (
 const findPublishedPorts = (specs: Specs, ports: readonly number[]): Finding[] =>
   Object.entries(specs).flatMap(([name, spec]) => {
     const port = findPublishedPort(spec, ports)
-    return port ? { path: ['services', name, 'ports'], message: describeIngressPort(port) } : []
+    return port
+      ? {
+          path: ['services', name, 'ports'],
+          message: describeIngressPort(port),
+          steps: [MOVE_INGRESS],
+        }
+      : []
   })
