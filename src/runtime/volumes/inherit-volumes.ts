@@ -85,7 +85,7 @@ export const inheritVolumes = (
 const isUnnamed = ({ Type, Source }: MountSpec): boolean => Type === 'volume' && !Source
 
 const unmountedVolumeWarning = ({ name, target }: OwnedVolume, reason: string): string =>
-  `volume ${name.slice(0, 12)} is kept with its data but not mounted at ${target}, because ${reason}; to see it: serfnode gc`
+  `volume ${name.slice(0, 12)} is kept with its data but not mounted at ${target}, because ${reason}; to see it, run gc on its host`
 
 /**
  * Warns when the settings have replaced a named volume: an application that starts with an empty

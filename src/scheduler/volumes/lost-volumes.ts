@@ -91,7 +91,7 @@ const describeLosses = (volumes: readonly VolumeRecord[], state: ClusterState): 
   const steps = losses.flatMap(({ steps = [] }) => steps)
   return {
     text: losses.map(({ text }) => text).join('; '),
-    steps: [...new Map(steps.map((step) => [step.command ?? step.text, step])).values()],
+    steps: [...new Map(steps.map((step) => [step.command, step])).values()],
   }
 }
 
@@ -119,12 +119,15 @@ export const describeLoss = (volume: VolumeRecord, state: ClusterState): Advice 
     command: `serfnode volume forget ${name}`,
     warning: `loses the data of ${name}`,
   }
-  const [loss, restoring] = state.hosts.has(volume.host)
-    ? [`is gone from ${host}`, toUpStep('restore it there and run')]
-    : ['was on a removed host', { text: 'import a backup' }]
+  if (state.hosts.has(volume.host))
+    return {
+      text: `${subject} is gone from ${host}`,
+      steps: [...listChoices(volume, state, toUpStep('restore it there and run')), forgetting],
+    }
+  const text = `import a backup, ${forgetting.text}`
   return {
-    text: `${subject} ${loss}`,
-    steps: [...listChoices(volume, state, restoring), forgetting],
+    text: `${subject} was on a removed host`,
+    steps: listChoices(volume, state, { ...forgetting, text }),
   }
 }
 

@@ -144,10 +144,8 @@ export const findStaleCopies = ({ placement, clock }: DiagnosisInput): LinkedFau
           [taken && `it was taken at ${taken.slice(0, 19)}Z`, standby.error]
             .filter(Boolean)
             .join('; ') || undefined,
-        steps: [
-          { text: 'see the copies', command: 'serfnode volume ls' },
-          ...(standby.error ? listStandbySteps(standby, placement) : []),
-        ],
+        steps: [{ text: 'see the copies', command: 'serfnode volume ls' }],
+        remedies: standby.error ? listStandbySteps(standby, placement) : [],
         causes: [hostFaultId(standby.from)],
       }
     },

@@ -33,7 +33,7 @@ export const findBlockedTakeovers = ({ placement }: DiagnosisInput): LinkedFault
       kind: 'takeover-blocked' as const,
       summary: `the standby copy of ${listVolumes(standby)} would not take over`,
       detail,
-      steps: listStandbySteps(standby, placement),
+      remedies: listStandbySteps(standby, placement),
       causes: [from, to].map(hostFaultId),
     }
   })

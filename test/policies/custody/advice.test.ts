@@ -2,6 +2,8 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { observeCluster } from '../../../src/history/observe-cluster.ts'
 import { createTimeline } from '../../../src/history/timeline.ts'
+import { updateHostSpec } from '../../../src/scheduler/host-spec.ts'
+import { diagnoseCluster } from '../../../src/views/diagnosis/cluster-diagnosis.ts'
 import { describeStandby } from '../../../src/views/diagnosis/custody-notes.ts'
 import { lose, placementOf } from './promoting.ts'
 import {
@@ -32,6 +34,21 @@ describe('advice about a standby copy names the cluster', () => {
     await lose(sim, 'h2')
     assert.match(standbyLine(sim), /h2 is away; start h2, [^;]*: serfnode -c shop host rm h2$/)
   })
+})
+
+test('the problem of a lost host has the steps of a copy that would not take over', async () => {
+  const sim = await simulateCustody({ db: withStandby() })
+  sim.on('h1', (table) => updateHostSpec(table, sim.host('h1').view!, 'h2', { drained: true }))
+  await sim.run(10_000)
+  await lose(sim, 'h1')
+  const [problem] = diagnoseCluster({
+    placement: placementOf(sim),
+    services: [],
+    members: [],
+    clock: 0,
+  })
+  assert.equal(problem?.kind, 'host-lost')
+  assert.ok(problem.steps?.some(({ command }) => command === 'serfnode host undrain h2'))
 })
 
 describe('a recent change has the steps', () => {
