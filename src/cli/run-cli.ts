@@ -2,11 +2,10 @@
 // command that is about one node is forwarded into that node when it is called from outside.
 
 import { CommanderError, Command as Program } from 'commander'
-import { commandPrefix, withAdvisedTarget } from '../connect/clusters/command-prefix.ts'
+import { commandPrefix, withCommandPrefix } from '../connect/clusters/command-prefix.ts'
 import type { Screen } from '../lib/terminal/screen.ts'
 import { VERSION } from '../lib/version.ts'
 import { formatError } from '../operations/format-error.ts'
-import { type AimAdvice, createAimAdvice } from './clusters/aim-advice.ts'
 import { chooseTarget } from './clusters/choose-target.ts'
 import { isListing } from './clusters/command-scopes.ts'
 import { type Invocation, runOnTarget } from './clusters/run-on-target.ts'
@@ -40,7 +39,6 @@ export const runCli = async (
   let { err } = processContext
   let isCompose = args[0] === 'compose'
   let prefix: string | undefined
-  let aim: AimAdvice = (text) => text
   try {
     const metadata = findPluginMetadata(args)
     if (metadata) {
@@ -70,10 +68,9 @@ export const runCli = async (
       { ...processContext, env, err },
       isDockerCompose,
     )
-    target.engine = await withAdvisedTarget(target.engine, env)
+    target.engine = await withCommandPrefix(target.engine, env)
     prefix = commandPrefix(target)
-    aim = await createAimAdvice({ ...target, env })
-    return await dispatch({ session, aim }, output, {
+    return await dispatch(session, output, {
       ...processContext,
       argv: translateLegacyFlags(argv),
       ...target,
@@ -85,7 +82,7 @@ export const runCli = async (
     // Commander has already printed its message.
     if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : isCompose ? 1 : 2
     if (signal.aborted) return 130
-    printError(aim(formatError(error, err, prefix).join('\n')), err)
+    printError(formatError(error, err, prefix).join('\n'), err)
     return isCompose ? 1 : toExitCode(error)
   }
 }
@@ -106,7 +103,7 @@ const translateCompose = async ([, ...words]: readonly string[]): Promise<string
   (await import('./compose/translate-line.ts')).translateComposeLine(words)
 
 const dispatch = async (
-  target: Pick<Invocation, 'session' | 'aim'>,
+  session: Invocation['session'],
   output: { isListing: boolean },
   context: CommandContext,
 ): Promise<number> => {
@@ -135,7 +132,7 @@ const dispatch = async (
       const run = (checked: CommandContext): Promise<number> =>
         execute(command, options, withComposeGuard(name, options, checked))
       code = await runOnTarget(
-        { name: ALIASES[name] ?? name, command, options, run, ...target },
+        { name: ALIASES[name] ?? name, command, options, run, session },
         context,
       )
     })

@@ -20,8 +20,8 @@ export type ConnectContext = {
   /** The options that choose the engine. With `cluster`, it is that of an arbitrary host. */
   engine: EngineChoice & {
     cluster?: ClusterSession
-    /** The options that advice needs, if the user gave none. */
-    advised?: EngineChoice
+    /** How advice begins, if that does not follow from the options. */
+    prefix?: string
   }
   env: NodeJS.ProcessEnv
   /** For progress and warnings. */

@@ -7,8 +7,6 @@ export const described = <Schema extends v.GenericSchema>(schema: Schema, descri
 
 export const describedString = (description: string) => described(v.string(), description)
 
-export const CountSchema = v.pipe(v.number(), v.integer(), v.minValue(0))
-
 export const TimestampSchema = v.pipe(v.string(), v.isoTimestamp())
 
 export type DeepReadonly<T> = T extends object

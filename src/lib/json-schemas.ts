@@ -50,3 +50,5 @@ export const StoredStepsSchema = v.optional(
     }),
   ),
 )
+
+export const CountSchema = v.pipe(v.number(), v.integer(), v.minValue(0))

@@ -20,10 +20,7 @@ export type Advice = { text: string; steps?: readonly NextStep[] | undefined }
 const PROGRAM = 'serfnode'
 
 /** `prefix` is the program with the flag that chooses the cluster: `serfnode -c shop`. */
-export const aimCommand = (
-  { command, is_local }: Omit<NextStep, 'text'>,
-  prefix: string,
-): string | undefined =>
+export const aimCommand = ({ command, is_local }: NextStep, prefix: string): string | undefined =>
   !is_local && command?.startsWith(`${PROGRAM} `) ? prefix + command.slice(PROGRAM.length) : command
 
 /** The command comes last, so that it can be copied up to the end of the line. */

@@ -4,7 +4,6 @@ import { createHash } from 'node:crypto'
 import { symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
-import { createAimAdvice } from '../../src/cli/clusters/aim-advice.ts'
 import { findProjectOptions, findScope } from '../../src/cli/clusters/command-scopes.ts'
 import { ALIASES, COMMANDS } from '../../src/cli/registry.ts'
 import { clusterPath, selectionPath } from '../../src/connect/clusters/config-files.ts'
@@ -86,19 +85,6 @@ describe('the selection of a cluster', () => {
     await command('context use shop')
     env['DOCKER_HOST'] = 'unix:///x'
     assert.match((await command('rebalance')).stderr, /: serfnode -H unix:\/+x up$/m)
-    const aim = await createAimAdvice({ engine: { context: 'test' }, env })
-    const advice = 'serfnode down -v; run on h2: serfnode ps; serfnode leave'
-    assert.equal(aim(advice), advice.replace('down', '-c test down'))
-    const additions = 'serfnode host add h4, or: serfnode host add --new NAME'
-    assert.equal(aim(additions), additions.replace('host', '-c test host'))
-  })
-
-  test('does not send the advice for a lost host through one host', async (t) => {
-    const { env, connect } = await createLaptop(t)
-    const advice = 'after a loss run: serfnode promote db'
-    const aimed = async (engine: object) => (await createAimAdvice({ engine, env }))(advice)
-    assert.equal(await aimed({ host: 'ssh://h1' }), advice)
-    assert.match(await aimed({ context: 'shop', cluster: connect() }), /-c shop promote/)
   })
 
   test('is automatic only for the first cluster of a machine without an engine, even a stopped one', async (t) => {

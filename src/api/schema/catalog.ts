@@ -1,5 +1,6 @@
 import * as v from 'valibot'
-import { CountSchema, described, describedString } from '../../lib/described-schemas.ts'
+import { described, describedString } from '../../lib/described-schemas.ts'
+import { CountSchema } from '../../lib/json-schemas.ts'
 import { IndexSchema } from './common.ts'
 
 const StaleSchema = described(v.boolean(), 'Serf is not responding. This is the last known state.')

@@ -1,5 +1,6 @@
 import * as v from 'valibot'
-import { CountSchema, described, describedString } from '../../lib/described-schemas.ts'
+import { described, describedString } from '../../lib/described-schemas.ts'
+import { CountSchema } from '../../lib/json-schemas.ts'
 import { StepsSchema } from '../../views/schema/problem.ts'
 
 export const IndexSchema = describedString('Send it as `watch` to wait for the next change.')

@@ -1,10 +1,6 @@
 import * as v from 'valibot'
-import {
-  CountSchema,
-  described,
-  describedString,
-  TimestampSchema,
-} from '../../lib/described-schemas.ts'
+import { described, describedString, TimestampSchema } from '../../lib/described-schemas.ts'
+import { CountSchema } from '../../lib/json-schemas.ts'
 import { SERVICE_EVENTS } from '../../spec/event-names.ts'
 import { releaseReferenceEntries } from '../../views/schema/release.ts'
 import { MemberIdSchema, MemberStatusSchema } from './catalog.ts'

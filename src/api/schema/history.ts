@@ -1,5 +1,6 @@
 import * as v from 'valibot'
-import { CountSchema, described, TimestampSchema } from '../../lib/described-schemas.ts'
+import { described, TimestampSchema } from '../../lib/described-schemas.ts'
+import { CountSchema } from '../../lib/json-schemas.ts'
 import { StepsSchema } from '../../views/schema/problem.ts'
 import { IndexSchema } from './common.ts'
 

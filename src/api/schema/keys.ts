@@ -1,6 +1,7 @@
 // The bodies of the routes that replace the cluster's secret.
 import * as v from 'valibot'
-import { CountSchema, described, describedString } from '../../lib/described-schemas.ts'
+import { described, describedString } from '../../lib/described-schemas.ts'
+import { CountSchema } from '../../lib/json-schemas.ts'
 import { ShortStringSchema } from './requests.ts'
 
 export const ReplaceSecretBodySchema = v.strictObject({

@@ -1,10 +1,6 @@
 import * as v from 'valibot'
-import {
-  CountSchema,
-  described,
-  describedString,
-  TimestampSchema,
-} from '../../lib/described-schemas.ts'
+import { described, describedString, TimestampSchema } from '../../lib/described-schemas.ts'
+import { CountSchema } from '../../lib/json-schemas.ts'
 import { TaskStatusSchema } from '../../spec/task/status.ts'
 import { StepsSchema } from '../../views/schema/problem.ts'
 import { MemberIdSchema, PortsSchema, StartTimeSchema } from './catalog.ts'

@@ -1,5 +1,6 @@
 import * as v from 'valibot'
-import { CountSchema, described, describedString } from '../../lib/described-schemas.ts'
+import { described, describedString } from '../../lib/described-schemas.ts'
+import { CountSchema } from '../../lib/json-schemas.ts'
 import { PlacementSchema } from '../../views/schema/placement.ts'
 import { ProjectServiceSchema } from '../../views/schema/service.ts'
 import { IndexSchema } from './common.ts'

@@ -1,6 +1,7 @@
 import * as v from 'valibot'
 import { REPLICA_HEALTHS } from '../../cluster/catalog/replicas/schema.ts'
-import { CountSchema, described, describedString } from '../../lib/described-schemas.ts'
+import { described, describedString } from '../../lib/described-schemas.ts'
+import { CountSchema } from '../../lib/json-schemas.ts'
 import { PortsSchema } from './catalog.ts'
 import { IndexSchema } from './common.ts'
 

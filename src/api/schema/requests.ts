@@ -2,7 +2,8 @@
 // `v.check` actions are enforced but have no JSON Schema equivalent, so the document omits them.
 
 import * as v from 'valibot'
-import { CountSchema, described, describedString } from '../../lib/described-schemas.ts'
+import { described, describedString } from '../../lib/described-schemas.ts'
+import { CountSchema } from '../../lib/json-schemas.ts'
 import { TRANSFER_ID_PATTERN, VOLUME_NAME_PATTERN } from '../../spec/service/volume-copies.ts'
 import { MAX_SETTING_LENGTH } from '../../spec/settings/host-settings.ts'
 

@@ -1,5 +1,6 @@
 import * as v from 'valibot'
-import { CountSchema, described } from '../../lib/described-schemas.ts'
+import { described } from '../../lib/described-schemas.ts'
+import { CountSchema } from '../../lib/json-schemas.ts'
 import { RiskSchema } from '../../views/schema/risk.ts'
 import { IndexSchema } from './common.ts'
 

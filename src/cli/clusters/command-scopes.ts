@@ -56,12 +56,3 @@ export const findProjectOptions = (
 /** These reconnect, or have logins of their own and work there to finish or undo. */
 export const survivesItsHost = (command: string): boolean =>
   /^(open|forward|upgrade|leave|host (add|rm))$/.test(command)
-
-/** The screens on which the command prints advice, and neither data nor a container's output. */
-export const listAdviceScreens = (command: string, { json }: Options): ('out' | 'err')[] => {
-  if (/\b(logs|exec)$/.test(command)) return []
-  const isReport = /^(ps|explain|doctor|what-if|up|host rm|(alerts|host|ingress|volume) ls)$/.test(
-    command,
-  )
-  return isReport && !json ? ['out', 'err'] : ['err']
-}

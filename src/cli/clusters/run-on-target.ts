@@ -6,13 +6,7 @@ import { restyle } from '../../lib/terminal/screen.ts'
 import { pause, untilAborted } from '../../lib/time.ts'
 import { beforeEngine } from '../before-engine.ts'
 import type { Command, CommandContext } from '../command.ts'
-import { type AimAdvice, withAimedAdvice } from './aim-advice.ts'
-import {
-  findProjectOptions,
-  findScope,
-  listAdviceScreens,
-  survivesItsHost,
-} from './command-scopes.ts'
+import { findProjectOptions, findScope, survivesItsHost } from './command-scopes.ts'
 
 /** The time for a command whose host is lost to end by itself, and restore the terminal. */
 const LOST_GRACE_MS = 2_000
@@ -22,7 +16,6 @@ export type Invocation = {
   command: Command
   options: Record<string, unknown>
   session: OpenClusterSession | undefined
-  aim: AimAdvice
   run(context: CommandContext): Promise<number>
 }
 
@@ -42,7 +35,7 @@ export const runOnTarget = async (call: Invocation, context: CommandContext): Pr
     const err = restyle(context.err, { hidesProgress })
     await announceCluster(await session?.reach(), { ...context, err })
   }
-  const running = run(beforeEngine(aimScreens(call, context), prepare))
+  const running = run(beforeEngine(context, prepare))
   return session && !survivesItsHost(name) ? unlessLost(running, session.lost) : running
 }
 
@@ -54,17 +47,6 @@ const checkFile = async (
   if (!project) return false
   const { checkFileCluster } = await import('../../operations/clusters/file-cluster.ts')
   return checkFileCluster(project, context)
-}
-
-const aimScreens = (
-  { name, options, aim }: Invocation,
-  context: CommandContext,
-): CommandContext => {
-  const screens = listAdviceScreens(name, options).map((key) => [
-    key,
-    withAimedAdvice(context[key], aim),
-  ])
-  return { ...context, ...Object.fromEntries(screens) }
 }
 
 /** A machine that knows only its own engine is spared the question for the cluster's name. */

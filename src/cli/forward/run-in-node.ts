@@ -1,3 +1,4 @@
+import { toPrefixVariable } from '../../connect/clusters/command-prefix.ts'
 import { watchedExec } from '../../connect/engine/watched-exec.ts'
 import {
   CLI_PATH,
@@ -24,10 +25,13 @@ export const stripNodeOption = (argv: readonly string[]): string[] => {
   return [...options, ...argv.slice(end)]
 }
 
-// The command in the node has no terminal, so pass on the size and colour support of this one.
-const terminalEnv = ({ out, env }: Pick<CommandContext, 'out' | 'env'>): string[] => {
+// The command in the node has no terminal, so pass on the size and colour support of this one,
+// and how its advice begins.
+const terminalEnv = (context: Pick<CommandContext, 'out' | 'env' | 'engine'>): string[] => {
+  const { out, env } = context
   const plain = out.paint('bold', 'x') === 'x'
   return [
+    toPrefixVariable(context),
     ...(out.columns === undefined ? [] : [`COLUMNS=${out.columns}`]),
     plain ? 'NO_COLOR=1' : 'FORCE_COLOR=1',
     ...(env['TERM'] ? [`TERM=${env['TERM']}`] : []),
@@ -42,7 +46,7 @@ export const captureInNode = async (
   docker: Docker,
   { containerId, container }: NodeOnEngine,
   argv: readonly string[],
-  context: Pick<CommandContext, 'out' | 'env' | 'signal'>,
+  context: Pick<CommandContext, 'out' | 'env' | 'signal' | 'engine'>,
 ): Promise<string> => {
   const { exitCode, stdout, stderr } = await docker.exec(containerId, {
     cmd: [CLI_PATH, ...argv],

@@ -1,4 +1,6 @@
+import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../lib/command-error.ts'
+import { formatAdvice } from '../../lib/steps.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { recordPlannedChange } from '../../lib/terminal/resource-change.ts'
 import { warn } from '../../lib/terminal/screen.ts'
@@ -31,8 +33,10 @@ export const printUpPlan = async (
   if (plan.take_over && !options.takeOver)
     warn(err, 'up asks before a take-over; without a terminal it needs --take-over')
   warnOfMisplacement(plan.services, err)
-  const problems = plan.services.flatMap(({ name, problem }) =>
-    problem === undefined ? [] : `${name} would not run: ${problem}`,
+  const problems = plan.services.flatMap(({ name, problem, steps }) =>
+    problem === undefined
+      ? []
+      : formatAdvice({ text: `${name} would not run: ${problem}`, steps }, commandPrefix(context)),
   )
   if (problems.length > 0) throw new CommandError('failed', problems.join('\n'))
 }

@@ -4,20 +4,32 @@ import { shellQuote } from '../../lib/strings.ts'
 import type { ConnectContext } from '../context.ts'
 import { selectionPath } from './config-files.ts'
 
+const PREFIX_VARIABLE = 'SERFNODE_COMMAND_PREFIX'
+
 /** How printed advice begins, so that it acts where this command did: `serfnode -c shop`. */
 export const commandPrefix = ({ engine }: Pick<ConnectContext, 'engine'>): string => {
-  const { host, context } = engine.advised ?? engine
+  const { prefix, host, context } = engine
+  if (prefix !== undefined) return prefix
   if (host !== undefined) return `serfnode -H ${shellQuote(host)}`
   return context === undefined ? 'serfnode' : `serfnode -c ${shellQuote(context)}`
 }
 
-/** A command that bypasses the selected cluster, as by DOCKER_HOST, names its engine in advice all the same. */
-export const withAdvisedTarget = async (
+/** For the environment of a command that is forwarded into a node. */
+export const toPrefixVariable = (context: Pick<ConnectContext, 'engine'>): string =>
+  `${PREFIX_VARIABLE}=${commandPrefix(context)}`
+
+/**
+ * Advice names the engine even though no flag did, if the command was forwarded into a node, or if it
+ * has bypassed the selected cluster, as by DOCKER_HOST.
+ */
+export const withCommandPrefix = async (
   engine: ConnectContext['engine'],
   env: NodeJS.ProcessEnv,
 ): Promise<ConnectContext['engine']> => {
-  if (engine.cluster || engine.host || engine.context || !existsSync(selectionPath(env)))
-    return engine
+  if (engine.cluster || engine.host || engine.context) return engine
+  if (env[PREFIX_VARIABLE]) return { ...engine, prefix: env[PREFIX_VARIABLE] }
+  if (!existsSync(selectionPath(env))) return engine
   const host = env['DOCKER_HOST']
-  return { ...engine, advised: host ? { host } : { context: await contextName({}, env) } }
+  const flags = host ? { host } : { context: await contextName({}, env) }
+  return { ...engine, prefix: commandPrefix({ engine: flags }) }
 }

@@ -26,24 +26,37 @@ export const splitAdvice = (sentence: string): Advice => {
   return { text: clauses.slice(0, first).join('; '), steps: clauses.slice(first).map(toStep) }
 }
 
-const splitField = <
-  Key extends string,
-  Holder extends Pick<Advice, 'steps'> & { [K in Key]?: string | undefined },
->(
+/** Moves the advice of these fields into `steps`. */
+const splitFields = <Holder extends Pick<Advice, 'steps'>>(
   holder: Holder,
-  key: Key,
+  ...keys: (keyof Holder)[]
 ): Holder => {
-  const { text, steps } = splitAdvice(holder[key] ?? '')
-  return steps && !holder.steps ? { ...holder, [key]: text, steps } : holder
+  let result = holder
+  for (const key of keys) {
+    const { text, steps } = splitAdvice(String(holder[key] ?? ''))
+    if (steps) result = { ...result, [key]: text, steps: [...(result.steps ?? []), ...steps] }
+  }
+  return result
 }
 
 export const withFailureSteps = (failure: RequestFailure): RequestFailure =>
-  splitField(failure, 'detail')
+  splitFields(failure, 'detail')
 
-export const withPlacementSteps = <View extends PlacementView>(placement: View): View => ({
-  ...placement,
-  replicas: placement.replicas.map((replica) => splitField(replica, 'stuck')),
-})
+/** A current node also passes on what an older host has stored. */
+export const withPlacementSteps = <View extends PlacementView>(placement: View): View => {
+  const { replicas, custody } = placement
+  return {
+    ...placement,
+    replicas: replicas.map((replica) => splitFields(replica, 'stuck')),
+    ...(custody && {
+      custody: {
+        ...custody,
+        moves: custody.moves.map((move) => splitFields(move, 'error')),
+        standbys: custody.standbys.map((standby) => splitFields(standby, 'error', 'obstacle')),
+      },
+    }),
+  }
+}
 
 export const withTroubleSteps = (service: ServiceView): ServiceView =>
-  service.trouble ? { ...service, trouble: splitField(service.trouble, 'reason') } : service
+  service.trouble ? { ...service, trouble: splitFields(service.trouble, 'reason') } : service

@@ -1,4 +1,5 @@
 import type { HostClient } from '../../connect/api/host-client.ts'
+import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { readEachEngine } from '../../connect/engine/cluster-engines.ts'
 import { findHost } from '../../connect/nodes/find-host.ts'
 import { connectEnginesFromAnyMember } from '../../connect/nodes/gateway.ts'
@@ -133,7 +134,7 @@ export const assertNotWaiting = async (
   if (!waiting) return
   throw new CommandError(
     'not-found',
-    `${replicaName(waiting)} has no container on a host that is up: ${replicaReason(waiting)}`,
+    `${replicaName(waiting)} has no container on a host that is up: ${replicaReason(waiting, commandPrefix(context))}`,
     { hint: [{ text: 'to see more', command: `serfnode explain ${replicaName(waiting)}` }] },
   )
 }

@@ -31,5 +31,7 @@ export const removeServices = async (
   const [remaining] = await followProject(selectedStates(), progress, context, afterInterrupt)
   if (!remaining) return
   const reason = remaining.trouble?.reason ?? 'it was started again'
-  throw new CommandError('failed', `${remaining.name} has not stopped: ${reason}`)
+  throw new CommandError('failed', `${remaining.name} has not stopped: ${reason}`, {
+    steps: remaining.trouble?.steps,
+  })
 }

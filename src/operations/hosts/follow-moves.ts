@@ -1,9 +1,15 @@
 import type { HostClient } from '../../connect/api/host-client.ts'
+import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import type { PlacementView, ReplicaView } from '../../views/placement-view.ts'
-import { replicaHostName, replicaName, replicaReason } from '../../views/text/replica-labels.ts'
+import {
+  formatStuck,
+  replicaHostName,
+  replicaName,
+  replicaReason,
+} from '../../views/text/replica-labels.ts'
 import type { StreamingContext } from '../context.ts'
 
 const MOVE_TIMEOUT_MS = 600_000
@@ -29,13 +35,14 @@ export const findMoves = (before: PlacementView, after: PlacementView) =>
 export const printMoves = (
   before: PlacementView,
   after: PlacementView,
-  { out }: Pick<StreamingContext, 'out'>,
+  context: Pick<StreamingContext, 'out' | 'engine'>,
 ): void => {
+  const { out } = context
   const moves = findMoves(before, after)
   for (const { replica, from } of moves) {
     out.line(
       printable(
-        `${replicaName(replica)}  ${replica.stuck ?? `${from} -> ${replicaHostName(after, replica)}`}`,
+        `${replicaName(replica)}  ${formatStuck(replica, commandPrefix(context)) ?? `${from} -> ${replicaHostName(after, replica)}`}`,
       ),
     )
   }
@@ -89,7 +96,7 @@ export const followMoves = async (
     if (!unready) return current
     throw new CommandError(
       'failed',
-      `${replicaName(unready)} is not ready on ${replicaHostName(current, unready)}: ${replicaReason(unready)}`,
+      `${replicaName(unready)} is not ready on ${replicaHostName(current, unready)}: ${replicaReason(unready, commandPrefix(context))}`,
       {
         hint: [{ text: 'the hosts keep trying; see', command: 'serfnode ps' }],
       },

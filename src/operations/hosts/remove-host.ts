@@ -32,7 +32,7 @@ import {
 import { removeVolumeIfFree } from '../../runtime/volumes/remove-volume.ts'
 import { findClusterIdentity } from '../../spec/compose/cluster-name.ts'
 import { INGRESS_PROJECT } from '../../spec/ingress/system-project.ts'
-import { toConvertCommand } from '../../spec/service/folder-conversion.ts'
+import { toConvertStep } from '../../spec/service/folder-conversion.ts'
 import {
   HOST_SETTING_NAMES,
   INGRESS_SETTING_NAMES,
@@ -80,7 +80,7 @@ export const listIdleHostData = async (
     ...(custody?.conversions ?? []).map((each) =>
       each.phase === 'done'
         ? `converted volume ${each.volume} (with all data of its project: ${serfnode} down -v -p ${each.project})`
-        : `unfinished conversion (docker volume rm -f ${each.volume}; ${aimCommand({ command: toConvertCommand(each, each.key, '--cancel') }, serfnode)})`,
+        : `unfinished conversion (docker volume rm -f ${each.volume}; ${aimCommand(toConvertStep('', each, each.key, '--cancel'), serfnode)})`,
     ),
     ...(shared?.certificates_until ? [`certificates (${serfnode} leave)`] : []),
     ...(resets.length > 0 ? [`settings (${serfnode} host set ${resets.join(' ')})`] : []),

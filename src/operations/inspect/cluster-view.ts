@@ -104,6 +104,7 @@ const toNodeView = (status: ReportedNodeStatus): ClusterNodeView => {
       .split(', ')
       .filter(Boolean),
     warnings,
+    ...(status.steps && { steps: status.steps }),
     children: children.map(({ since: _, ...child }) => child),
   }
 }

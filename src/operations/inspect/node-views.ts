@@ -11,6 +11,7 @@ import type { Docker } from '../../drivers/docker/client.ts'
 import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { logLines } from '../../drivers/docker/log-lines.ts'
+import type { Advice } from '../../lib/steps.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import {
   parseStatus,
@@ -35,6 +36,7 @@ export type EngineNodeView = {
   /** As published on the host: `8080->80`. */
   ports: string[]
   warnings: string[]
+  steps?: Advice['steps']
   children: ReportedChild[]
 }
 
@@ -117,6 +119,7 @@ const toNodeView = (
     ports,
     // The last warnings of a stopped node no longer apply.
     warnings: running ? (status?.warnings ?? []) : [],
+    ...(running && status?.steps && { steps: status.steps }),
     children: [
       ...reported.map((child) =>
         running ? withoutSince(child) : toStoppedChild(child, findContainer(child)),
@@ -159,7 +162,8 @@ const toRemovedNodes = (orphans: ContainerSummary[]): EngineNodeView[] => {
     state: 'gone',
     image: '',
     ports: [],
-    warnings: ['the node was removed, but not its children; to remove them: serfnode gc'],
+    warnings: ['the node was removed, but not its children'],
+    steps: [{ text: 'to remove them', command: 'serfnode gc' }],
     children: children.map(toUnreportedChild),
   }))
 }

@@ -1,4 +1,6 @@
+import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { describeUnreachable, isHostReachable } from '../../connect/engine/host-engines.ts'
+import { formatReason } from '../../lib/steps.ts'
 import { deadlineSignal } from '../../lib/time.ts'
 import type { Verdict } from '../../runtime/replicas/start-verdict.ts'
 import { mayHaveLog } from '../../spec/task/reason-code.ts'
@@ -26,8 +28,10 @@ export const awaitReplicas = async (
   const problems: ReplicaProblem[] = []
   const fail = (target: ReplicaTarget, text: string, view = target.view): void => {
     const hasLog = !view?.stuck && (!view?.status || mayHaveLog(view.status))
-    const hint = `see why with: serfnode ${hasLog ? 'logs' : 'explain'} ${targetName(target)}`
-    problems.push({ target, message: `${target.container} ${text}`, hint, isInStatus: true })
+    const command = `${hasLog ? 'logs' : 'explain'} ${targetName(target)}`
+    const hint = [{ text: 'see why with', command: `serfnode ${command}` }]
+    const message = `${target.container} ${text}`
+    problems.push({ target, message, steps: view?.steps, hint, isInStatus: true })
   }
   if (pending.size === 0) return []
   const timeout = timeoutMs === undefined ? undefined : deadlineSignal(Math.ceil(timeoutMs))
@@ -66,5 +70,6 @@ export const findStartObstacle = async (
   const services = (await control.node?.services()) ?? []
   const { state, trouble } =
     services.find((each) => each.project === project && each.name === service) ?? {}
-  return state === 'failed' ? `does not run: ${trouble?.reason}` : undefined
+  if (state !== 'failed' || !trouble) return undefined
+  return `does not run: ${formatReason(trouble, commandPrefix(control.context))}`
 }

@@ -142,5 +142,6 @@ export const assertNoProblems = (problems: readonly ReplicaProblem[]): void => {
   if (problems.length === 0) return
   const hint = problems.find((problem) => problem.hint !== undefined)?.hint
   const lines = problems.map(({ message }) => message)
-  throw new CommandError('failed', lines.join('\n'), { ...(hint !== undefined && { hint }) })
+  const steps = problems.findLast((problem) => problem.steps)?.steps
+  throw new CommandError('failed', lines.join('\n'), { hint, steps })
 }

@@ -4,6 +4,7 @@ import type { HostEngine } from '../../connect/engine/cluster-engines.ts'
 import { describeUnreachable } from '../../connect/engine/host-engines.ts'
 import { acceptsAction } from '../../connect/legacy/request-fields.ts'
 import type { Hint } from '../../lib/command-error.ts'
+import type { Advice } from '../../lib/steps.ts'
 import { isFinalState } from '../../spec/task/status.ts'
 import type { HostView, PlacementView, ReplicaView } from '../../views/placement-view.ts'
 import { replicaReason } from '../../views/text/replica-labels.ts'
@@ -110,6 +111,8 @@ export const isStoppedByHost = hostTakes('shutdown')
 export type ReplicaProblem = {
   target: ReplicaTarget
   message: string
+  /** The host's advice on `message`. */
+  steps?: Advice['steps']
   hint?: Hint
   /** The command did its part, and the replica's status tells what went wrong afterwards. */
   isInStatus?: boolean
@@ -123,6 +126,7 @@ export const outOfReach = (target: ReplicaTarget): ReplicaProblem => {
   return {
     target,
     message: `${targetName(target)} has no container on a host that is up: ${reason || 'it is being placed'}`,
+    steps: view?.steps,
     hint: [{ text: 'to see more', command: `serfnode explain ${targetName(target)}` }],
   }
 }

@@ -87,8 +87,9 @@ const isStartedByHost = (target: ReplicaTarget): boolean =>
 
 const findStartProblem = (target: ReplicaTarget): ReplicaProblem | [] => {
   if (!target.engine) return outOfReach(target)
-  const { stuck, status } = target.view ?? {}
-  if (stuck && !status) return { target, message: `${target.container} does not run: ${stuck}` }
+  const { stuck, steps, status } = target.view ?? {}
+  if (stuck && !status)
+    return { target, message: `${target.container} does not run: ${stuck}`, steps }
   if (target.containers.length > 0 || isStartedByHost(target)) return []
   if (!isJobThatHasRun(target)) return checkStartOnOldHost(target)
   const hint = [{ text: 'run it again with', command: `serfnode up ${target.service}` }]

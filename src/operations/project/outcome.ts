@@ -120,7 +120,7 @@ const isOptional = (name: string, services: readonly ServiceView[]): boolean => 
 export const warnOfDependencies = (
   services: readonly ServiceView[],
   err: Screen,
-  prefix?: string,
+  prefix: string,
 ): void => {
   for (const { name, skips = [], unchecked = [] } of services) {
     for (const other of unchecked) {
@@ -158,7 +158,7 @@ export const warnOfMisplacement = (
 export const warnOfCrashLoops = (
   services: readonly ServiceView[],
   err: Screen,
-  prefix = 'serfnode',
+  prefix: string,
 ): void => {
   for (const { name, state, replicas } of services) {
     const looping = state === 'ready' && replicas.find(({ crash_loop }) => crash_loop)

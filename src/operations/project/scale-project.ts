@@ -41,6 +41,7 @@ export const scaleProject = async (
   warnOfDependencies(
     scaled.filter(({ wanted }) => wanted > 0),
     err,
+    commandPrefix(context),
   )
   for (const { name, run, wanted } of scaled) {
     if (run && wanted !== replicas[name])

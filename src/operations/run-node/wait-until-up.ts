@@ -1,6 +1,7 @@
 import type { Docker } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
+import { listWarnings } from '../../lib/steps.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
 import { pause, pollUntil } from '../../lib/time.ts'
 import { parseStatus } from '../../views/node-status.ts'
@@ -38,7 +39,7 @@ export const waitUntilUp = async (
         if (address) return { type: 'up', address }
       }
       const status = parseStatus(await docker.readText(id, '/run/serfnode/status.json'))
-      warnings = status?.warnings ?? []
+      warnings = status ? listWarnings(status) : []
       progress.update([`node is ${status?.phase ?? 'starting'}`, ...warnings].join('; '))
     } catch (error) {
       // Reading fails between restarts, and if the container exits meanwhile. Engines report that

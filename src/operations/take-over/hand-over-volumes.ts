@@ -49,8 +49,8 @@ export const checkPlacement = async (
     (await pollUntil(previewIfSettled, { ...MARKER_WAIT, signal: host.signal })) ??
     (await preview())
   assertWithVolumes(journal, specs, data_elsewhere)
-  const { name, problem } = services.find((each) => each.problem !== undefined) ?? {}
-  if (problem) throw new CommandError('failed', `${name} would not run: ${problem}`)
+  const { name, problem, steps } = services.find((each) => each.problem !== undefined) ?? {}
+  if (problem) throw new CommandError('failed', `${name} would not run: ${problem}`, { steps })
 }
 
 /** `elsewhere` has the keys of replicas on other hosts. */

@@ -3,8 +3,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import * as v from 'valibot'
-import { CountSchema } from '../../lib/described-schemas.ts'
-import { FiniteNumberSchema, readonlyArray } from '../../lib/json-schemas.ts'
+import { CountSchema, FiniteNumberSchema, readonlyArray } from '../../lib/json-schemas.ts'
 import { readStateFile, salvageEntries, writeStateFile } from '../../lib/state-file.ts'
 import { codeOf } from '../../spec/task/reason-code.ts'
 import type { ObservedContainer } from '../observed-container.ts'

@@ -90,6 +90,3 @@ export const toConvertStep = (text: string, folder: Folder, ...args: string[]): 
   text,
   command: `serfnode volume convert ${[folderName(folder), ...args].map(shellQuote).join(' ')}`,
 })
-
-export const toConvertCommand = (folder: Folder, ...args: string[]): string | undefined =>
-  toConvertStep('', folder, ...args).command

@@ -1,11 +1,7 @@
 // The volumes that are exported and restored together, as the API and an archive's manifest describe them.
 import * as v from 'valibot'
-import {
-  CountSchema,
-  described,
-  describedString,
-  type InferReadonly,
-} from '../../lib/described-schemas.ts'
+import { described, describedString, type InferReadonly } from '../../lib/described-schemas.ts'
+import { CountSchema } from '../../lib/json-schemas.ts'
 import { isServiceKey } from './schema.ts'
 import { parseCopyName, VOLUME_NAME_PATTERN } from './volume-copies.ts'
 

@@ -1,11 +1,7 @@
 // The log of a container that was replaced or has failed, as a host stores and serves it.
 import * as v from 'valibot'
-import {
-  CountSchema,
-  described,
-  describedString,
-  type InferReadonly,
-} from '../../lib/described-schemas.ts'
+import { described, describedString, type InferReadonly } from '../../lib/described-schemas.ts'
+import { CountSchema } from '../../lib/json-schemas.ts'
 
 export const PreviousLogSchema = v.object({
   id: describedString('The id of the container.'),

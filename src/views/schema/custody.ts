@@ -1,10 +1,6 @@
 import * as v from 'valibot'
-import {
-  CountSchema,
-  described,
-  describedString,
-  TimestampSchema,
-} from '../../lib/described-schemas.ts'
+import { described, describedString, TimestampSchema } from '../../lib/described-schemas.ts'
+import { CountSchema } from '../../lib/json-schemas.ts'
 import { ConversionSchema } from '../../spec/service/folder-conversion.ts'
 import { StepsSchema } from './problem.ts'
 

@@ -2,12 +2,12 @@
 
 import * as v from 'valibot'
 import {
-  CountSchema,
   described,
   describedString,
   type InferReadonly,
   TimestampSchema,
 } from '../../lib/described-schemas.ts'
+import { CountSchema } from '../../lib/json-schemas.ts'
 import { StepsSchema } from './problem.ts'
 
 const CertificateStatusSchema = v.strictObject({

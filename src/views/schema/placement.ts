@@ -1,12 +1,8 @@
 // The response of `GET /v1/hosts`. What later versions have added is optional: older nodes omit it.
 
 import * as v from 'valibot'
-import {
-  CountSchema,
-  described,
-  describedString,
-  TimestampSchema,
-} from '../../lib/described-schemas.ts'
+import { described, describedString, TimestampSchema } from '../../lib/described-schemas.ts'
+import { CountSchema } from '../../lib/json-schemas.ts'
 import { TaskStatusSchema } from '../../spec/task/status.ts'
 import { CustodySchema } from './custody.ts'
 import { IngressSchema } from './ingress.ts'

@@ -1,12 +1,8 @@
 // Scheduled jobs and autoscaled services.
 
 import * as v from 'valibot'
-import {
-  CountSchema,
-  described,
-  describedString,
-  TimestampSchema,
-} from '../../lib/described-schemas.ts'
+import { described, describedString, TimestampSchema } from '../../lib/described-schemas.ts'
+import { CountSchema } from '../../lib/json-schemas.ts'
 import { LOAD_METRICS } from '../../spec/service/policies.ts'
 import { StepsSchema } from './problem.ts'
 

@@ -1,12 +1,8 @@
 // The items of `GET /v1/releases`.
 
 import * as v from 'valibot'
-import {
-  CountSchema,
-  described,
-  describedString,
-  TimestampSchema,
-} from '../../lib/described-schemas.ts'
+import { described, describedString, TimestampSchema } from '../../lib/described-schemas.ts'
+import { CountSchema } from '../../lib/json-schemas.ts'
 import { StepsSchema } from './problem.ts'
 
 /** Beside a `version`. */

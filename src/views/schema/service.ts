@@ -1,7 +1,8 @@
 // An item of `GET /v1/projects`.
 
 import * as v from 'valibot'
-import { CountSchema, described, describedString } from '../../lib/described-schemas.ts'
+import { described, describedString } from '../../lib/described-schemas.ts'
+import { CountSchema } from '../../lib/json-schemas.ts'
 import { TaskStatusSchema } from '../../spec/task/status.ts'
 import { StepsSchema } from './problem.ts'
 import { releaseReferenceEntries } from './release.ts'

@@ -54,6 +54,13 @@ describe('the advice in a sentence of an older node', () => {
     )
   })
 
+  test('becomes the steps of a standby copy', async () => {
+    const custody = { moves: [], standbys: [{ obstacle: SENTENCE }] }
+    const placement = await connect(() => ({ hosts: [], replicas: [], custody })).hosts()
+    const { obstacle = '', steps } = placement.custody!.standbys[0]!
+    assert.equal(formatAdvice({ text: obstacle, steps }, PREFIX), AIMED)
+  })
+
   test('becomes the steps of a service that up waits for', async () => {
     const client = connect(() => Readable.from([{ services: [{ trouble: { reason: SENTENCE } }] }]))
     const states = await Readable.from(client.follow('/v1/projects/shop/up')).toArray()

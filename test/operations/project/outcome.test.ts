@@ -99,7 +99,7 @@ test('a service that is ready between its crashes is reported as in a crash loop
     line: (text: string) => lines.push(text),
     paint: (_: unknown, text: string) => text,
   }
-  warnOfCrashLoops([web, worker], err as unknown as Screen)
+  warnOfCrashLoops([web, worker], err as unknown as Screen, 'serfnode')
   assert.match(`${lines}`, /^warning: worker is in a crash loop: crashed 3 times.* logs worker$/)
   assert.deepEqual([web, worker].map(describeServiceState), ['ready', 'crash-loop'])
 })

@@ -53,7 +53,9 @@ export const history = defineCommand<HistoryCommandOptions>({
     // A script expects one table.
     const showsDeploys = deploys.length > 0 && (onlyDeploys || (out.isTty && service === undefined))
     const tables = [
-      ...(releases.length > 0 && !onlyDeploys ? [renderReleases(releases, out, Date.now())] : []),
+      ...(releases.length > 0 && !onlyDeploys
+        ? [renderReleases(releases, out, Date.now(), commandPrefix(context))]
+        : []),
       ...(showsDeploys ? [renderDeploys(deploys, all, out, Date.now())] : []),
     ]
     const kind = onlyDeploys ? 'recorded deploys' : 'releases'

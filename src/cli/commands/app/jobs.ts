@@ -1,3 +1,4 @@
+import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { createProgress } from '../../../lib/terminal/progress.ts'
@@ -40,7 +41,7 @@ export const jobsLs = defineCommand<ProjectOptions & { job?: string; json?: bool
     if (json) out.line(JSON.stringify(jobs, null, 2))
     else if (jobs.length === 0) err.line(`there are no scheduled jobs; ${SETUP_HINT}`)
     else {
-      out.write(renderJobs(jobs, out, Date.now()))
+      out.write(renderJobs(jobs, out, Date.now(), commandPrefix(context)))
       const limit = name === undefined ? RUNS_IN_OVERVIEW : undefined
       const runs = jobs.flatMap((job) =>
         job.runs.slice(0, limit).map((run) => ({ ...run, job: jobName(job) })),

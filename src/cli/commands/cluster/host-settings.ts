@@ -1,6 +1,6 @@
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../../lib/command-error.ts'
-import { formatStep } from '../../../lib/steps.ts'
+import { formatStep, listWarnings } from '../../../lib/steps.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
 import {
@@ -41,13 +41,14 @@ const STATE_TEXTS: Readonly<Record<HostStatus['state'], string | undefined>> = {
 
 const reportHosts = (hosts: readonly HostStatus[], context: CommandContext): void => {
   const { err } = context
-  for (const { name, state, problems } of hosts) {
+  for (const { name, state, problems, steps } of hosts) {
     const step = {
       text: `${name} ${STATE_TEXTS[state]}`,
       ...(state === 'too-old' && { command: 'serfnode upgrade' }),
     }
     if (STATE_TEXTS[state]) warn(err, printable(formatStep(step, commandPrefix(context))))
-    for (const problem of problems) warn(err, printable(`${name}: ${problem}`))
+    for (const problem of listWarnings({ warnings: problems, steps }, commandPrefix(context)))
+      warn(err, printable(`${name}: ${problem}`))
   }
 }
 
@@ -77,7 +78,7 @@ export const hostSet = defineCommand<{ settings: string[] }>({
     if (applied.length > 0)
       context.err.line(printable(`applied on ${applied.map(({ name }) => name).join(', ')}`))
     for (const [name, value] of Object.entries(settings)) {
-      const effect = findLaterEffect(name, view)
+      const effect = findLaterEffect(name, view, commandPrefix(context))
       if (effect)
         context.err.line(
           `${name} is ${value ? 'stored' : 'reset'}, and takes effect with ${effect}`,

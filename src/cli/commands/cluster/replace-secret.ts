@@ -6,6 +6,7 @@ import { createAgentClient } from '../../../connect/api/agent-client.ts'
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { describeError } from '../../../lib/errors.ts'
+import { formatStep } from '../../../lib/steps.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import {
   awaitIngressKeys,
@@ -102,8 +103,12 @@ const describeReplacement = (report: ReplacementReport, serfnode: string): strin
     ...about(
       awayOf('host', 'node'),
       'away, and cut off until they get the new token',
-      `here:   ${serfnode} token > cluster.token`,
-      'there:  serfnode keys rejoin < cluster.token',
+      `here:  ${serfnode} token > cluster.token`,
+      formatStep({
+        text: 'there',
+        command: 'serfnode keys rejoin < cluster.token',
+        is_local: true,
+      }),
     ),
     ...about(
       awayOf('host'),

@@ -4,8 +4,12 @@
 
 import { isIP } from 'node:net'
 import * as v from 'valibot'
-import { CountSchema } from '../../../lib/described-schemas.ts'
-import { dictionary, readonlyArray, StringListSchema } from '../../../lib/json-schemas.ts'
+import {
+  CountSchema,
+  dictionary,
+  readonlyArray,
+  StringListSchema,
+} from '../../../lib/json-schemas.ts'
 
 export const REPLICA_HEALTHS = [
   'waiting',

@@ -77,10 +77,10 @@ const storeAndAwait = async (
   ])
   const finished = released && { released, services, specs }
   const requested = services.filter(({ name }) => requestedVersions.has(name))
-  warnOfDependencies(requested, context.err)
-  warnOfMisplacement(requested, context.err)
-  warnOfCrashLoops(requested, context.err)
   const command = commandPrefix(context)
+  warnOfDependencies(requested, context.err, command)
+  warnOfMisplacement(requested, context.err)
+  warnOfCrashLoops(requested, context.err, command)
   const advice = finished && [
     ...adviseAfterRollback(finished, command),
     ...adviseOfWaiting(finished),

@@ -1,6 +1,6 @@
 // Until the first `up` with its volume, only Serfnode's own containers are kept from a converted folder.
 import { CommandError } from '../../../lib/command-error.ts'
-import { type FolderConversion, toConvertCommand } from '../../../spec/service/folder-conversion.ts'
+import { type FolderConversion, toConvertStep } from '../../../spec/service/folder-conversion.ts'
 import type { ClusterConnection } from '../../images/cluster-images.ts'
 import type { Specs } from '../adjust-specs.ts'
 import { refusal, type Verdict } from '../plan/verdict.ts'
@@ -24,6 +24,6 @@ export const observeStaleVolumes = async (
 
 export const refuseStaleVolumes = (up: { staleVolumes: readonly StaleVolume[] }): Verdict[] =>
   up.staleVolumes.map(({ conversion, reason }) => {
-    const hint = [{ text: 'copy the folder again', command: toConvertCommand(conversion) }]
+    const hint = [toConvertStep('copy the folder again', conversion)]
     return refusal(new CommandError('conflict', reason, { hint }))
   })

@@ -35,7 +35,7 @@ export const planMigration = (facts: MigrationFacts): MigrationPlan => {
   const steps = [...new Set(others.map(describeRelease))]
   if (steps.length > 0 || facts.hasJoined) return { type: 'postpone', steps }
   if (lacksRecords(facts))
-    return { type: 'postpone', steps: ['make sure that `serfnode ps` lists all projects'] }
+    return { type: 'postpone', steps: ['make sure that `ps` lists all projects'] }
 
   const rival = containers.find((each) => otherHostNodes.includes(each.Id) && isAttached(each))
   if (!rival) return { type: 'replace', remove, disconnect }
@@ -73,5 +73,5 @@ const describeRelease = (container: ContainerSummary): string => {
   const project = container.Labels[LABEL.replica]?.split('/')[0]
   return project === undefined
     ? `take the container ${nameOf(container)} off that network`
-    : `run \`serfnode up\` for ${project} once all hosts are upgraded`
+    : `run \`up\` for ${project} once all hosts are upgraded`
 }

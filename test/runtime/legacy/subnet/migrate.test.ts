@@ -82,7 +82,7 @@ describe('the network `serfnode` of version 1.1.0', () => {
 
   const onlyThere = { ...STOPPED, HostConfig: { NetworkMode: 'serfnode' } }
   const obstacles: [string, ContainerSummary[], Options, RegExp][] = [
-    ['a legacy replica', [container('db', REPLICA)], {}, /`serfnode up` for shop/],
+    ['a legacy replica', [container('db', REPLICA)], {}, /`up` for shop/],
     ["a user's stopped container", [container('mine', {}, STOPPED)], {}, /container mine off/],
     ['a node that is no host', [container('plain-node', NODE)], {}, /container plain-node off/],
     ['a node that was created on it', [container('old', NODE, onlyThere)], {}, /container old off/],
