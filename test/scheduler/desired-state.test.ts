@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { formatReason } from '../../src/lib/steps.ts'
 import { localAssignments } from '../../src/scheduler/assignments.ts'
 import { deleteServices, scaleServices } from '../../src/scheduler/desired-state.ts'
 import type { ServiceSpec } from '../../src/spec/service/service-spec.ts'
@@ -96,7 +97,7 @@ describe('an update', () => {
     const withPath = (path: string) => ({
       db: placed({ has_data: true, of_home: [`path ${path}`] }),
     })
-    assert.throws(() => running(withPath('/a')).up('h2', withPath('/b')), /run serfnode up on h1/)
+    assert.throws(() => running(withPath('/a')).up('h2', withPath('/b')), /run up on h1/)
   })
 })
 
@@ -105,8 +106,8 @@ describe('a service', () => {
     const sim = running({ migrate: spec({ image: 'bad' }), web: web('a', AFTER_JOB) })
     assert.deepEqual([serviceView(sim)?.state, sim.where('web')], ['failed', []])
     assert.match(
-      `${serviceView(sim)?.trouble?.reason}`,
-      /^cannot start: dependency migrate failed;/,
+      formatReason(serviceView(sim)!.trouble!),
+      /^cannot start: dependency migrate failed; .*: serfnode logs migrate$/,
     )
   })
 

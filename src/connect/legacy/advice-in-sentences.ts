@@ -51,8 +51,8 @@ export const withPlacementSteps = <View extends PlacementView>(placement: View):
     ...(custody && {
       custody: {
         ...custody,
-        moves: custody.moves.map((move) => splitFields(move, 'error')),
-        standbys: custody.standbys.map((standby) => splitFields(standby, 'error', 'obstacle')),
+        moves: custody.moves?.map((move) => splitFields(move, 'error')),
+        standbys: custody.standbys?.map((standby) => splitFields(standby, 'error', 'obstacle')),
       },
     }),
   }

@@ -50,8 +50,6 @@ export const AcmeAccountSchema = v.object({
   secretId: v.optional(v.string()),
 })
 
-export type AcmeAccount = v.InferOutput<typeof AcmeAccountSchema>
-
 /** `acme-budget/cluster`: a token bucket for new orders, as the time at which it is full again. */
 export const OrderBudgetSchema = v.object({ fullAt: UnixTimeSchema })
 

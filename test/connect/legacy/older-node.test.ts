@@ -1,5 +1,6 @@
 // `answers/` has what the released versions answered: their own router, and their view of a simulated
 // cluster in which h1 has the data of shop/db and is drained.
+
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { describe, test } from 'node:test'
@@ -7,6 +8,7 @@ import { createHostClient } from '../../../src/connect/api/host-client.ts'
 import { NodeError, type RequestFailure } from '../../../src/connect/api/node-error.ts'
 import { ignoreMissingRoute } from '../../../src/connect/legacy/missing-routes.ts'
 import type { Docker } from '../../../src/drivers/docker/client.ts'
+import { describeError } from '../../../src/lib/errors.ts'
 import type { PlacementView } from '../../../src/views/placement-view.ts'
 import { fakeBridge } from '../fake-bridge.ts'
 
@@ -51,7 +53,7 @@ test('a promotion that 1.9.4 refuses gets a code only if too few hosts are up', 
   const codeOf = async (refusal: RequestFailure) => {
     const client = connect({ hosts, refusals: { '/v1/volumes/promote': refusal } })
     const error = await client.post('/v1/volumes/promote', {}).catch((error) => error)
-    assert.equal(error.message, refusal.detail)
+    assert.equal(describeError(error), refusal.detail)
     return error.failure.reason_code
   }
   assert.equal(await codeOf(promotions['failover']!), 'minority')

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { listWarnings } from '../../../src/lib/steps.ts'
 import {
   formatPublishedPorts,
   listNodeViews,
@@ -105,7 +106,7 @@ describe('the node views of an engine', () => {
   test('show the children of a removed node', async () => {
     const [view, ...more] = await listNodeViews(fakeEngine([childContainer(id('f'), 'app')], {}))
     assert.deepEqual([view?.node, view?.state, more.length], ['gone-1', 'gone', 0])
-    assert.match(view?.warnings[0] ?? '', /serfnode gc/)
+    assert.match(listWarnings(view!).join(), /serfnode gc/)
   })
 
   test('fall back to the containers if the status of a node is invalid', async () => {
