@@ -6,7 +6,7 @@ import { VERSIONED_KEYS } from '../../spec/versions/versioned-keys.ts'
 import { type ConfigProblem, formatProblem } from '../../spec/yaml/config-error.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import { refuseUses } from '../up/guards/newer-keys.ts'
-import { refuseProblems, toWarnings, type Verdict } from '../up/plan/verdict.ts'
+import { refuseProblems, type UpVerdict, warnOfEach } from '../up/plan/verdict.ts'
 import type { MountChange } from './compare-mounts.ts'
 import { adviseOfSwap, describeChange, describeRefusal } from './describe-changes.ts'
 import { type MountPlan, type PathFacts, unique } from './path-facts.ts'
@@ -29,24 +29,24 @@ export type ObservedMounts = {
 
 type MountedUp = { project: LoadedProject; cluster: PlacementView; mounts: ObservedMounts }
 
-export const judgeMounts = (up: MountedUp): Verdict[] => [
+export const judgeMounts = (up: MountedUp): UpVerdict[] => [
   ...refuseUnusablePaths(up),
   ...refuseCopiesBesideOldHosts(up),
   ...refuseSwappedFolders(up),
-  ...toWarnings(describeMountChanges(up)),
-  ...toWarnings(up.mounts.linkWarnings),
-  ...toWarnings(describePathWarnings(up.project, up.mounts.plans)),
+  ...warnOfEach(describeMountChanges(up)),
+  ...warnOfEach(up.mounts.linkWarnings),
+  ...warnOfEach(describePathWarnings(up.project, up.mounts.plans)),
 ]
 
-const refuseUnusablePaths = ({ project, mounts }: MountedUp): Verdict[] =>
+const refuseUnusablePaths = ({ project, mounts }: MountedUp): UpVerdict[] =>
   refuseProblems(locateMessages(project, mounts.plans, 'problem'))
 
-const refuseCopiesBesideOldHosts = ({ project, cluster, mounts }: MountedUp): Verdict[] =>
+const refuseCopiesBesideOldHosts = ({ project, cluster, mounts }: MountedUp): UpVerdict[] =>
   mounts.plans.some(({ result }) => result.copy)
     ? refuseUses([{ ...VERSIONED_KEYS['project-files'], project: project.name }], cluster)
     : []
 
-const refuseSwappedFolders = ({ project, mounts }: MountedUp): Verdict[] =>
+const refuseSwappedFolders = ({ project, mounts }: MountedUp): UpVerdict[] =>
   refuseProblems(locateChanges(project, mounts.swaps, describeRefusal, adviseOfSwap))
 
 export const describeMountChanges = ({ project, mounts }: Omit<MountedUp, 'cluster'>): string[] =>

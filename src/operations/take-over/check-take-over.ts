@@ -7,7 +7,7 @@ import { isAttached } from '../../runtime/networks/plan-networks.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { OperationContext } from '../context.ts'
 import { findBadCombination, type UpOptions } from '../up/options.ts'
-import { refusal, type Verdict } from '../up/plan/verdict.ts'
+import { refusal, type UpVerdict } from '../up/plan/verdict.ts'
 import {
   findComposeContainers,
   isComposeContainer,
@@ -40,7 +40,7 @@ export const observeCompose = async (
   return (await belongsToCompose(project, all, context)) ? 'deployed' : undefined
 }
 
-export const checkTakeOver = (up: TakingOverUp): Verdict[] => {
+export const checkTakeOver = (up: TakingOverUp): UpVerdict[] => {
   const { project, options, compose } = up
   if (!compose) return []
   const error = (compose === 'unfinished' ? unfinishedError : runByComposeError)(project.name)
@@ -82,9 +82,9 @@ export const hasComposeProject = (
   )
 
 /** The project's networks are replaced, so nothing of Compose can go on running. */
-const refuseLeftBehind = (up: TakingOverUp): Verdict[] => {
+const refuseLeftBehind = (up: TakingOverUp): UpVerdict[] => {
   const { project, selected, options, containers } = up
-  const refuseAny = (found: ContainerSummary[], problem: string, hint: string): Verdict[] => {
+  const refuseAny = (found: ContainerSummary[], problem: string, hint: string): UpVerdict[] => {
     const names = found.map(primaryContainerName).sort().join(' ')
     if (names === '') return []
     const message = `cannot take over ${project.name} from Docker Compose: ${problem}: ${names}`

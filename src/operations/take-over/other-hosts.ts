@@ -8,7 +8,7 @@ import { COMPOSE_PROJECT_LABEL } from '../../runtime/networks/desired-networks.t
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { HostView, PlacementView } from '../../views/placement-view.ts'
 import type { OperationContext } from '../context.ts'
-import { refusal, type Verdict, warning } from '../up/plan/verdict.ts'
+import { refusal, type UpVerdict, warning } from '../up/plan/verdict.ts'
 import { type ComposeState, hasComposeProject } from './check-take-over.ts'
 import { isJournal } from './compose-containers.ts'
 
@@ -69,7 +69,7 @@ export const checkComposeOnOtherHosts = ({
 }: Search & {
   otherHosts: OtherHosts | undefined
   logins: readonly RememberedHost[] | undefined
-}): Verdict[] => {
+}): UpVerdict[] => {
   if (!otherHosts) return []
   const { holders, unasked, isDeployed } = otherHosts
   if (options.takeOver && !compose && holders.length === 0 && !isDeployed)

@@ -6,7 +6,7 @@ import { findUnsupported } from '../../spec/compose/unsupported.ts'
 import { ConfigError } from '../../spec/yaml/config-error.ts'
 import { assertSelected, assertServicesExist } from '../project/select-services.ts'
 import { parseScale, refuseCombination, type UpOptions } from './options.ts'
-import { refusal, type Verdict } from './plan/verdict.ts'
+import { refusal, type UpVerdict } from './plan/verdict.ts'
 
 export const checkFlags = (
   project: ComposeProject,
@@ -39,7 +39,7 @@ export const refuseMissingExternals = (
   project: ComposeProject,
   kind: 'volumes' | 'networks',
   existing: readonly { name: string }[],
-): Verdict[] =>
+): UpVerdict[] =>
   Object.entries(project[kind] ?? {}).flatMap(([key, { name, external }]) => {
     if (!external || existing.some((other) => other.name === name)) return []
     const noun = kind.slice(0, -1)

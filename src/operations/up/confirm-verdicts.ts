@@ -5,7 +5,7 @@ import type { Progress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import type { OperationContext } from '../context.ts'
 import { confirm } from '../streams/confirm.ts'
-import type { Question, Verdict } from './plan/verdict.ts'
+import type { Question, UpVerdict } from './plan/verdict.ts'
 
 export type ConfirmDeps = {
   progress: Progress
@@ -14,7 +14,7 @@ export type ConfirmDeps = {
 
 /** Prints each warning, asks each question and throws the first refusal. Returns the questions that got a yes. */
 export const confirmVerdicts = async (
-  verdicts: readonly Verdict[],
+  verdicts: readonly UpVerdict[],
   { progress, context }: ConfirmDeps,
 ): Promise<Question[]> => {
   const agreed: Question[] = []

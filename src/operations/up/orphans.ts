@@ -9,7 +9,7 @@ import type { OperationContext } from '../context.ts'
 import { listOneOffs, removeOneOffs } from '../one-off/one-offs.ts'
 import { isDefined } from '../project/same-project.ts'
 import type { UpOptions } from './options.ts'
-import { type Verdict, warning } from './plan/verdict.ts'
+import { type UpVerdict, warning } from './plan/verdict.ts'
 
 type NamedService = { project: string; name: string }
 
@@ -49,7 +49,7 @@ export const offerToRemoveOrphans = ({
   project,
   options,
   askableOrphans: removes,
-}: OrphanedUp & { askableOrphans: readonly string[] }): Verdict[] => {
+}: OrphanedUp & { askableOrphans: readonly string[] }): UpVerdict[] => {
   const isSettled = options.removeOrphans || options.dryRun || ignoresOrphans(project, options)
   if (isSettled || removes.length === 0) return []
   return [
@@ -63,7 +63,7 @@ export const warnOfKeptOrphans = ({
   options,
   deployed,
   removed,
-}: OrphanedUp & { deployed: readonly NamedService[]; removed: readonly string[] }): Verdict[] => {
+}: OrphanedUp & { deployed: readonly NamedService[]; removed: readonly string[] }): UpVerdict[] => {
   const kept = findOrphans(project, deployed).filter((name) => !removed.includes(name))
   const isQuiet = options.dryRun || ignoresOrphans(project, options)
   return isQuiet || kept.length === 0 ? [] : [warning(describeOrphans(kept))]
@@ -75,7 +75,7 @@ export const warnOfExitedOneOffs = ({
   project,
   options,
   containers,
-}: OrphanedUp & { containers: readonly ContainerSummary[] }): Verdict[] => {
+}: OrphanedUp & { containers: readonly ContainerSummary[] }): UpVerdict[] => {
   const { length } = containers
     .filter(({ Labels }) => Labels[LABEL.oneOff]?.startsWith(`${project.name}/`))
     .filter(hasExited)

@@ -65,7 +65,7 @@ export const openShop = async (t: TestContext) => {
     assert.doesNotMatch(output, /hunter/)
     return output
   }
-  return { ...host, write, up, route, remove: (name: string) => rmSync(path(name)) }
+  return { ...host, write, define, up, route, remove: (name: string) => rmSync(path(name)) }
 }
 
 export const alerts = (url: string, more = '') =>

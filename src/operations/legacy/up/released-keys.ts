@@ -7,7 +7,7 @@ import type { KeyVersion } from '../../../spec/versions/versioned-keys.ts'
 import type { HostView, PlacementView, ReplicaView } from '../../../views/placement-view.ts'
 import { describeUpdates } from '../../hosts/refuse-older-hosts.ts'
 import type { ClusterRequest } from '../../up/observe/request.ts'
-import { refusal, type Verdict, warning } from '../../up/plan/verdict.ts'
+import { refusal, type UpVerdict, warning } from '../../up/plan/verdict.ts'
 
 /** Without `service`, it is a key of the whole project. */
 export type KeyUse = {
@@ -47,7 +47,7 @@ export const checkOldProxies = ({
   settings,
   routes,
   cluster,
-}: ClusterRequest): Verdict[] => {
+}: ClusterRequest): UpVerdict[] => {
   const hasRoute = [...routes.values()].some(({ length }) => length > 0)
   const old = findOldHosts(cluster, project.name, '1.9.4')
   const own = old.find(({ id }) => id === cluster.self)

@@ -7,7 +7,7 @@ import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
 import { namesCapability } from '../../../spec/legacy/reason-sentences.ts'
 import type { PlacementView } from '../../../views/placement-view.ts'
 import { describeUpdates } from '../../hosts/refuse-older-hosts.ts'
-import { refusal, refuseFindings, type Verdict, warning } from '../../up/plan/verdict.ts'
+import { refusal, refuseFindings, type UpVerdict, warning } from '../../up/plan/verdict.ts'
 import type { SpecConverter } from '../../up/service-specs.ts'
 import { findOldHosts } from './released-keys.ts'
 
@@ -15,7 +15,7 @@ const LEGACY_LIMITS =
   "services are not isolated from each other or from other projects, internal networks reach out, subnets and fixed addresses are ignored, and programs do not see their clients' addresses"
 
 /** `convert` is absent if the project has its networks already, and so keeps them. */
-export type SharedNetworkChoice = { convert?: SpecConverter; verdicts: readonly Verdict[] }
+export type SharedNetworkChoice = { convert?: SpecConverter; verdicts: readonly UpVerdict[] }
 
 /** Undefined if all hosts have Compose networks. */
 export const chooseBesideOldHosts = async (

@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { DockerVolume } from '../../../drivers/docker/api/volumes.ts'
 import type { ComposeProject } from '../../../spec/compose/model.ts'
-import { type Verdict, warning } from '../plan/verdict.ts'
+import { type UpVerdict, warning } from '../plan/verdict.ts'
 
 type ExistingVolume = Pick<DockerVolume, 'Name' | 'Driver' | 'Options'> &
   Partial<Pick<DockerVolume, 'Labels'>>
@@ -15,7 +15,7 @@ export const warnOfChangedVolumes = ({
 }: {
   narrowed: ComposeProject
   volumes: { local: readonly ExistingVolume[] }
-}): Verdict[] =>
+}): UpVerdict[] =>
   findChangedVolumes(narrowed, volumes.local).map((name) => {
     const hint = `undo that change to keep its data; applying it means to take ${narrowed.name} down and delete that data with: docker volume rm ${name}`
     return warning(`volume ${name} keeps its old driver, driver_opts and labels; ${hint}`)

@@ -6,7 +6,7 @@ import { type Finding, findIf, under } from '../../../spec/compose/parse/context
 import { usedResources } from '../../../spec/compose/parse-project.ts'
 import { sharedService } from '../../../spec/keys/key.ts'
 import type { ReplicaView } from '../../../views/placement-view.ts'
-import { refuseFindings, type Verdict } from '../plan/verdict.ts'
+import { refuseFindings, type UpVerdict } from '../plan/verdict.ts'
 
 type DeployedReplica = Pick<ReplicaView, 'project' | 'service' | 'status'>
 
@@ -34,7 +34,7 @@ export const refuseSelectionConflicts = (up: {
   project: LoadedProject
   narrowed: LoadedProject
   cluster: { replicas: readonly DeployedReplica[] }
-}): Verdict[] =>
+}): UpVerdict[] =>
   refuseFindings(up.project, findSelectionConflicts(up.project, up.narrowed, up.cluster.replicas))
 
 /** What the services of `narrowed` lack from the rest of the project, or would take from it. */

@@ -8,7 +8,7 @@ import { findIf } from '../../../spec/compose/parse/context.ts'
 import { refuseMissingExternals } from '../checks.ts'
 import type { UpPreview } from '../observe/read-preview.ts'
 import type { ClusterRequest } from '../observe/request.ts'
-import { refuseFindings, type Verdict } from '../plan/verdict.ts'
+import { refuseFindings, type UpVerdict } from '../plan/verdict.ts'
 import { configuredVolumes } from './changed-volumes.ts'
 
 /** Each list is empty unless a rule needs it. */
@@ -43,7 +43,7 @@ export const refuseMissingVolumes = ({
   narrowed,
   cluster,
   volumes,
-}: VolumeRequest & { volumes: VolumeFacts }): Verdict[] =>
+}: VolumeRequest & { volumes: VolumeFacts }): UpVerdict[] =>
   refuseMissingExternals(narrowed, 'volumes', [
     ...volumes.local.map(({ Name }) => ({ name: Name })),
     ...volumes.placed.filter(
@@ -61,7 +61,7 @@ export const refuseDuplicateVolumes = ({
   cluster,
   logins,
   volumes,
-}: VolumeRequest & { volumes: VolumeFacts }): Verdict[] => {
+}: VolumeRequest & { volumes: VolumeFacts }): UpVerdict[] => {
   if (!logins) return []
   const findings = volumes.placed.flatMap(({ key, name, hosts }) => {
     const holders = cluster.hosts.filter(({ id }) => hosts.includes(id))

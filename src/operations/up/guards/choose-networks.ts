@@ -23,7 +23,7 @@ import { chooseBesideOldHosts, type SharedNetworkChoice } from '../../legacy/up/
 import { isComposeContainer } from '../../take-over/compose-containers.ts'
 import { refuseMissingExternals } from '../checks.ts'
 import type { ClusterRequest } from '../observe/request.ts'
-import { refuseFindings, type Verdict, warning } from '../plan/verdict.ts'
+import { refuseFindings, type UpVerdict, warning } from '../plan/verdict.ts'
 import type { SpecConverter } from '../service-specs.ts'
 
 export type NetworkFacts = {
@@ -45,7 +45,7 @@ export const observeNetworks = async (
   besideOldHosts: await chooseBesideOldHosts(project, cluster, host),
 })
 
-export const checkNetworks = (up: NetworkedUp): Verdict[] => {
+export const checkNetworks = (up: NetworkedUp): UpVerdict[] => {
   const { narrowed: project, cluster, networks } = up
   const { verdicts = [], convert } = networks.besideOldHosts ?? {}
   if (convert) return [...verdicts, ...refuseMissingExternals(project, 'networks', networks.local)]

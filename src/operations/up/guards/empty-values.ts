@@ -1,8 +1,8 @@
 import { listEmptyReceivers } from '../../../spec/compose/policies.ts'
 import type { UpRequest } from '../observe/request.ts'
-import { type Verdict, warning } from '../plan/verdict.ts'
+import { type UpVerdict, warning } from '../plan/verdict.ts'
 
-export const warnOfEmptyValues = ({ project, settings }: UpRequest): Verdict[] =>
+export const warnOfEmptyValues = ({ project, settings }: UpRequest): UpVerdict[] =>
   [
     ...listEmptyReceivers(project).map(
       (key) => `x-serfnode.alerts.${key} is empty, so nothing is sent there`,

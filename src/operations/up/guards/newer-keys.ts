@@ -7,14 +7,14 @@ import { describeUpdates } from '../../hosts/refuse-older-hosts.ts'
 import { isExcused, type KeyUse } from '../../legacy/up/released-keys.ts'
 import type { Specs } from '../adjust-specs.ts'
 import type { ClusterRequest } from '../observe/request.ts'
-import { refusal, type Verdict } from '../plan/verdict.ts'
+import { refusal, type UpVerdict } from '../plan/verdict.ts'
 
 type Cluster = Pick<PlacementView, 'hosts' | 'replicas'>
 
 export const refuseNewerSettings = (
   { project, settings, routes, cluster }: ClusterRequest,
   keys = listVersionedKeys(),
-): Verdict[] => {
+): UpVerdict[] => {
   // No key depends on the port, which the image may supply later.
   const drafts = [...routes.values()].flat().map((draft) => ({ port: 0, ...draft }))
   const used = keys.filter(
@@ -29,7 +29,7 @@ export const refuseNewerSettings = (
 export const refuseNewerServiceKeys = (
   { project, specs, cluster }: { project: { name: string }; specs: Specs; cluster: Cluster },
   keys = listVersionedKeys(),
-): Verdict[] => {
+): UpVerdict[] => {
   const uses = Object.entries(specs).flatMap(([name, spec]) =>
     keys.flatMap(([, { key, since, inService }]) =>
       inService?.(spec) ? { key, since, project: project.name, service: { name, spec } } : [],
@@ -38,7 +38,7 @@ export const refuseNewerServiceKeys = (
   return refuseUses(uses, cluster)
 }
 
-export const refuseUses = (uses: readonly KeyUse[], { hosts, replicas }: Cluster): Verdict[] => {
+export const refuseUses = (uses: readonly KeyUse[], { hosts, replicas }: Cluster): UpVerdict[] => {
   const findOlder = (use: KeyUse) =>
     hosts.filter((host) => isOlderThan(host, use.since) && !isExcused(host, use, replicas))
   const lines = uses.flatMap((use) => {

@@ -16,7 +16,7 @@ import { type RemovalDeps, removeServices } from '../../down/remove-services.ts'
 import { forgetVolumes } from '../../volumes/forget-volumes.ts'
 import { isForced, type Specs } from '../adjust-specs.ts'
 import type { ClusterRequest } from '../observe/request.ts'
-import { refusal, type Verdict } from '../plan/verdict.ts'
+import { refusal, type UpVerdict } from '../plan/verdict.ts'
 
 export type Renewal = {
   /** The services to which `--renew-anon-volumes` applies. */
@@ -57,7 +57,7 @@ export const refuseImpossibleRenewal = ({
   specs,
   cluster: { self, hosts, replicas },
   renewal,
-}: Pick<RenewingUp, 'project' | 'specs' | 'cluster'> & { renewal: Renewal }): Verdict[] =>
+}: Pick<RenewingUp, 'project' | 'specs' | 'cluster'> & { renewal: Renewal }): UpVerdict[] =>
   renewal.services.flatMap((name) => {
     const own = replicas.filter((it) => it.project === project.name && it.service === name)
     const homes = hosts.filter(({ id }) => own.some(({ host }) => host === id))

@@ -3,7 +3,7 @@ import { CommandError } from '../../../lib/command-error.ts'
 import { type FolderConversion, toConvertStep } from '../../../spec/service/folder-conversion.ts'
 import type { ClusterConnection } from '../../images/cluster-images.ts'
 import type { Specs } from '../adjust-specs.ts'
-import { refusal, type Verdict } from '../plan/verdict.ts'
+import { refusal, type UpVerdict } from '../plan/verdict.ts'
 
 export type StaleVolume = { conversion: FolderConversion; reason: string }
 
@@ -22,7 +22,7 @@ export const observeStaleVolumes = async (
   return stale
 }
 
-export const refuseStaleVolumes = (up: { staleVolumes: readonly StaleVolume[] }): Verdict[] =>
+export const refuseStaleVolumes = (up: { staleVolumes: readonly StaleVolume[] }): UpVerdict[] =>
   up.staleVolumes.map(({ conversion, reason }) => {
     const hint = [toConvertStep('copy the folder again', conversion)]
     return refusal(new CommandError('conflict', reason, { hint }))

@@ -2,7 +2,7 @@
 
 import type { Advice } from '../../../lib/steps.ts'
 import type { StandbyPolicy } from '../../../spec/service/standby.ts'
-import { type Verdict, warning } from '../plan/verdict.ts'
+import { type UpVerdict, warning } from '../plan/verdict.ts'
 
 const MIN_FAILOVER_HOSTS = 3
 
@@ -11,7 +11,10 @@ type Standbys = Readonly<
 >
 type Hosts = readonly { name: string }[]
 
-export const warnOfUnmetStandby = (up: { specs: Standbys; cluster: { hosts: Hosts } }): Verdict[] =>
+export const warnOfUnmetStandby = (up: {
+  specs: Standbys
+  cluster: { hosts: Hosts }
+}): UpVerdict[] =>
   listStandbyWarnings(up.specs, up.cluster.hosts).map(({ text, steps }) => warning(text, steps))
 
 export const listStandbyWarnings = (specs: Standbys, hosts: Hosts): Advice[] =>

@@ -2,7 +2,7 @@ import type { GitState } from '../../../scheduler/releases/release.ts'
 import type { ObservedUp } from '../observe/observe-deploy.ts'
 import { listChanges, type UpChanges } from './list-changes.ts'
 import { judgeDeploy } from './rules.ts'
-import type { Verdict } from './verdict.ts'
+import type { UpVerdict } from './verdict.ts'
 
 /** All that `up` says and does. Its execution reads nothing else of the observation. */
 export type UpPlan = Pick<
@@ -18,7 +18,7 @@ export type UpPlan = Pick<
   | 'renewal'
   | 'deployed'
 > & {
-  verdicts: readonly Verdict[]
+  verdicts: readonly UpVerdict[]
   /** What `up` and its dry run print. Undefined if the node cannot tell. */
   changes: UpChanges | undefined
   /** Docker Compose has the project on this host. */

@@ -19,14 +19,14 @@ import { offerToRemoveOrphans, warnOfExitedOneOffs, warnOfKeptOrphans } from '..
 import { refuseTakenPort } from '../ports/check-ports.ts'
 import { refuseBrokenRoutes } from '../routes/resolve-ingress.ts'
 import { checkMissingVariables } from '../variables/missing-variables.ts'
-import { refusal, type Verdict } from './verdict.ts'
+import { refusal, type UpVerdict } from './verdict.ts'
 
 const applyRules =
-  <Observed>(rules: readonly ((observed: Observed) => readonly Verdict[])[]) =>
-  (observed: Observed): Verdict[] =>
+  <Observed>(rules: readonly ((observed: Observed) => readonly UpVerdict[])[]) =>
+  (observed: Observed): UpVerdict[] =>
     rules.flatMap((rule) => rule(observed))
 
-const passOnRefusalOfNode = ({ previewRefusal }: ObservedUp): Verdict[] =>
+const passOnRefusalOfNode = ({ previewRefusal }: ObservedUp): UpVerdict[] =>
   previewRefusal ? [refusal(previewRefusal)] : []
 
 /** Before `up` starts a node. */

@@ -14,25 +14,28 @@ export type Question = {
   removes?: readonly string[]
 }
 
-export type Verdict = ({ type: 'warning' } & Advice) | { type: 'refusal'; error: Error } | Question
+export type UpVerdict =
+  | ({ type: 'warning' } & Advice)
+  | { type: 'refusal'; error: Error }
+  | Question
 
-export const warning = (text: string, steps?: readonly NextStep[]): Verdict => ({
+export const warning = (text: string, steps?: readonly NextStep[]): UpVerdict => ({
   type: 'warning',
   text,
   steps,
 })
 
-export const toWarnings = (texts: readonly string[]): Verdict[] =>
+export const warnOfEach = (texts: readonly string[]): UpVerdict[] =>
   texts.map((text) => warning(text))
 
-export const refusal = (error: Error): Verdict => ({ type: 'refusal', error })
+export const refusal = (error: Error): UpVerdict => ({ type: 'refusal', error })
 
 /** One refusal for all these problems, or none. */
-export const refuseProblems = (problems: readonly ConfigProblem[]): Verdict[] =>
+export const refuseProblems = (problems: readonly ConfigProblem[]): UpVerdict[] =>
   problems.length > 0 ? [refusal(new ConfigError(problems))] : []
 
 /** Like `refuseProblems`, for keys of the Compose file. */
 export const refuseFindings = (
   { source }: Pick<LoadedProject, 'source'>,
   findings: readonly Finding[],
-): Verdict[] => refuseProblems(findings.map((finding) => locateFinding(finding, source.locate)))
+): UpVerdict[] => refuseProblems(findings.map((finding) => locateFinding(finding, source.locate)))

@@ -24,7 +24,7 @@ import type { PlacementView } from '../../../views/placement-view.ts'
 import { isComposeContainer } from '../../take-over/compose-containers.ts'
 import type { Specs } from '../adjust-specs.ts'
 import type { ClusterRequest } from '../observe/request.ts'
-import { refusal, type Verdict } from '../plan/verdict.ts'
+import { refusal, type UpVerdict } from '../plan/verdict.ts'
 import { awaitProxyRemoval } from './await-proxy-removal.ts'
 import { findProgram, readListeners } from './listeners.ts'
 import {
@@ -54,7 +54,7 @@ type PublishingUp = Pick<ClusterRequest, 'project' | 'cluster'> & {
 export const refuseTakenPort = (up: {
   project: LoadedProject
   portConflict: PortConflict | undefined
-}): Verdict[] => (up.portConflict ? [refusal(toError(up.project, up.portConflict))] : [])
+}): UpVerdict[] => (up.portConflict ? [refusal(toError(up.project, up.portConflict))] : [])
 
 export const findPortConflict = async (
   { project, specs, cluster, containers: localContainers }: PublishingUp,

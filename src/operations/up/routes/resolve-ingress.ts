@@ -18,7 +18,7 @@ import type { Specs } from '../adjust-specs.ts'
 import { PENDING_IMAGE_ID } from '../observe/image-recorder.ts'
 import { readPreview } from '../observe/read-preview.ts'
 import type { ClusterRequest, UpRequest } from '../observe/request.ts'
-import { refuseFindings, type Verdict } from '../plan/verdict.ts'
+import { refuseFindings, type UpVerdict } from '../plan/verdict.ts'
 import type { WantedPort } from '../ports/port-owners.ts'
 import { findBrokenRoutes } from './check-listening.ts'
 import { locateRouteProblems } from './read-routes.ts'
@@ -39,7 +39,7 @@ type RoutingUp = Pick<ClusterRequest, 'project' | 'cluster'> & {
 export const refuseBrokenRoutes = (up: {
   project: LoadedProject
   routing: RouteFacts
-}): Verdict[] => up.routing.findings.flatMap((findings) => refuseFindings(up.project, findings))
+}): UpVerdict[] => up.routing.findings.flatMap((findings) => refuseFindings(up.project, findings))
 
 /** `ownProblems` are those of `toIngressRequest`. */
 export const observeRoutes = async (

@@ -7,7 +7,7 @@ import { MISSING_VARIABLES } from '../../../spec/settings/host-settings.ts'
 import { formatProblem } from '../../../spec/yaml/config-error.ts'
 import type { UpPreview } from '../observe/read-preview.ts'
 import type { UpRequest } from '../observe/request.ts'
-import { type Question, type Verdict, warning } from '../plan/verdict.ts'
+import { type Question, type UpVerdict, warning } from '../plan/verdict.ts'
 import {
   findAlertSources,
   findDnsSources,
@@ -62,7 +62,7 @@ const findMissingVariables = async (
 export const checkMissingVariables = ({
   options,
   variables: { missing, isRefusing },
-}: Pick<UpRequest, 'options'> & { variables: VariableFacts }): Verdict[] => {
+}: Pick<UpRequest, 'options'> & { variables: VariableFacts }): UpVerdict[] => {
   const warnings = missing.map(({ name, env_file, is_set_empty: _, ...at }) => {
     const subject = env_file === undefined ? name : `${name} from ${env_file}`
     const message = `${subject} had a value in the deployed release, and has none now`

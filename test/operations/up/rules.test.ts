@@ -1,0 +1,91 @@
+// Each guard has tests of its own. These show that `up` applies the guards that no other test reaches through it.
+import assert from 'node:assert/strict'
+import { symlinkSync } from 'node:fs'
+import { join } from 'node:path'
+import { describe, test } from 'node:test'
+import { LABEL } from '../../../src/runtime/labels.ts'
+import { hostView } from '../../cli/stocked-host.ts'
+import { capabilitiesOf } from '../../support/host-versions.ts'
+import { OTHER, openShop } from './previewed-shop.ts'
+
+const WITH_VOLUME = ['volumes: [data:/data]', 'volumes: { data: { labels: { a: b } } }'] as const
+
+describe('up warns', () => {
+  test('of a volume that keeps its old labels', async (t) => {
+    const { up, docker } = await openShop(t)
+    await docker.createVolume('shop_data')
+    assert.match(await up(...WITH_VOLUME), /volume shop_data keeps its old driver/)
+  })
+
+  test('of containers that run has left behind', async (t) => {
+    const { up, run } = await openShop(t)
+    await run('left', { [LABEL.oneOff]: 'shop/web/1' }, { isStopped: true })
+    assert.match(await up(), /containers that run has left behind: 1/)
+  })
+
+  test('of a link that leads out of the project', async (t) => {
+    const { up, context } = await openShop(t)
+    symlinkSync(new URL(import.meta.url).pathname, join(context().cwd, 'app.conf'))
+    const output = await up('configs: [c]', 'configs: { c: { file: app.conf } }')
+    assert.match(output, /a link leads from .*app.conf out of the project/)
+  })
+})
+
+describe('up refuses, and stores nothing,', () => {
+  type Shop = Awaited<ReturnType<typeof openShop>>
+  const refuses = async ({ refuses, posts }: Shop, line: string, reason: RegExp) => {
+    await refuses(line, reason)
+    assert.doesNotMatch(posts.join('\n'), /\/shop\/up /)
+  }
+  const addHost = ({ placement }: Shop, host: object): void => {
+    placement['hosts'] = [...(placement['hosts'] as object[]), hostView('h2', host)]
+  }
+
+  test('an external network that does not exist', async (t) => {
+    const shop = await openShop(t)
+    shop.define(
+      '',
+      '  api: { image: app, networks: [edge] }\nnetworks: { edge: { external: true } }',
+    )
+    await refuses(shop, 'up', /there is no network edge/)
+  })
+
+  test('a service without the one whose volumes it shares', async (t) => {
+    const shop = await openShop(t)
+    shop.define('volumes_from: [api]', OTHER)
+    await refuses(shop, 'up --no-deps web', /api has no container; .*: serfnode up api/)
+  })
+
+  test('a key of a service that a host is too old for', async (t) => {
+    const shop = await openShop(t)
+    addHost(shop, { capabilities: capabilitiesOf('1.0.0') })
+    shop.write(
+      'compose.yaml',
+      'name: shop\nservices: { web: { image: app, post_start: [{ command: a }] } }',
+    )
+    await refuses(shop, 'up', /web uses pre_start, post_start or pre_stop, but .* on h2 is too old/)
+  })
+
+  test('to renew the volumes on a host that is away', async (t) => {
+    const shop = await openShop(t)
+    addHost(shop, { state: 'gone', capabilities: capabilitiesOf('current') })
+    shop.placement['replicas'] = [{ project: 'shop', service: 'web', number: 1, host: 'h2' }]
+    shop.define()
+    await refuses(shop, 'up --renew-anon-volumes', /cannot renew the volumes on h2/)
+  })
+
+  test('a converted volume that is gone', async (t) => {
+    const shop = await openShop(t)
+    const conversion = {
+      volume: 'shop_data',
+      host: 'h1',
+      source: '/srv/data',
+      phase: 'done',
+      switched: [],
+      fingerprint: 'f',
+    }
+    shop.placement['custody'] = { conversions: [conversion] }
+    shop.define(...WITH_VOLUME)
+    await refuses(shop, 'up', /the volume shop_data is gone from h1/)
+  })
+})
