@@ -1,4 +1,5 @@
 // Follows each key of a route from the Compose file to the proxy, so that half of one fails.
+
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import * as v from 'valibot'
@@ -6,25 +7,15 @@ import { renderProxyBundle } from '../../../src/network/ingress/render-bundle.ts
 import { readDeclaredRoutes } from '../../../src/operations/up/routes/read-routes.ts'
 import { chooseCertificates } from '../../../src/scheduler/ingress/certificates.ts'
 import { IngressRequestSchema } from '../../../src/spec/ingress/ingress-request.ts'
-import { ROUTE_KEY_LIST, type RouteKeyName } from '../../../src/spec/ingress/route-keys.ts'
+import { ROUTE_KEY_LIST } from '../../../src/spec/ingress/route-keys.ts'
 import type { Route } from '../../../src/spec/ingress/routes.ts'
 import { listVersionedKeys } from '../../../src/spec/versions/versioned-keys.ts'
 import { listRouteSettings } from '../../../src/views/route-settings.ts'
 import { createMemoryTable } from '../../host/fixtures.ts'
 import { toInput } from '../../network/ingress/inputs.ts'
 import { loadProject } from '../compose/load-project.ts'
-import { HASHES, issue } from './secrets.ts'
-
-const OWN = issue('a.test')
-
-/** The value in a Compose file, and the stored one. */
-const SAMPLES: { [Name in RouteKeyName]: [written: string, stored: NonNullable<Route[Name]>] } = {
-  strip_path: ['true', true],
-  redirect_from: ['www.a.test', ['www.a.test']],
-  users: ['users', [{ name: 'ann', hash: HASHES.bcrypt }]],
-  allow: ['10.0.0.1', ['10.0.0.1/32']],
-  certificate: ['own', { chain: `${OWN.leaf}${OWN.root}`, key: OWN.key }],
-}
+import { OWN, ROUTE_SAMPLES } from './route-samples.ts'
+import { HASHES } from './secrets.ts'
 
 /** This list never grows. */
 const KEYS_OF_1_9_4 = ['strip_path', 'redirect_from', 'users', 'allow', 'certificate']
@@ -57,7 +48,7 @@ const plan = (route: Route) => listRouteSettings([{ ...route, service: 'web' }],
 
 for (const { name, writtenAs } of ROUTE_KEY_LIST) {
   describe(`the key ${writtenAs} of a route`, () => {
-    const [written, stored] = SAMPLES[name]
+    const [written, stored] = ROUTE_SAMPLES[name]
     const route = { ...PLAIN, [name]: stored }
 
     test('is read into the form that a node accepts', async () => {

@@ -1,4 +1,5 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are variables of Compose
+
 import assert from 'node:assert/strict'
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
@@ -8,8 +9,16 @@ import {
   listExtensionLocations,
   listSettings,
 } from '../../../../src/spec/compose/extension-reference/settings.ts'
+import { ROUTE_KEY_LIST } from '../../../../src/spec/ingress/route-keys.ts'
+import { ALERT_FORMATS } from '../../../../src/spec/service/policies.ts'
 import { ROOT } from '../../../support/docs.ts'
+import { ROUTE_SAMPLES } from '../../ingress/route-samples.ts'
 import { isValidFile, listYamlBlocks, parserTakes, read, schemaTakes } from './judges.ts'
+
+const RECEIVERS = ALERT_FORMATS.map((kind) => `${kind}: https://example.com/a`)
+const ROUTE_KEYS = ROUTE_KEY_LIST.map(
+  ({ name, writtenAs }) => `${writtenAs}: ${ROUTE_SAMPLES[name][0]}`,
+)
 
 /** Every key and every short form, by place. */
 const SAMPLES: Record<string, unknown[]> = parse(`
@@ -29,6 +38,7 @@ top level:
       heartbeat_interval: 1m
       resolve_after: 2m
     acme_dns: { provider: cloudflare, environment: { TOKEN: a }, image: lego, resolvers: [192.0.2.1] }
+  - alerts: { ${RECEIVERS.join(', ')} }
   - { restart_unhealthy: never, acme_dns: { provider: exec, environment: [A=b] } }
 service:
   - on_cut: both
@@ -49,7 +59,7 @@ service:
         allow: 10.0.0.0/8
         certificate: pem
   - { schedule: "@daily", autoscale: { min: 1, max: 2, connections: 50 }, ingress: shop.example.com }
-  - { ingress: { url: shop.example.com, port: 80 } }
+  - { ingress: { url: shop.example.com/api, port: 80, ${ROUTE_KEYS.join(', ')} } }
 volume:
   - standby: 5m
   - standby:
