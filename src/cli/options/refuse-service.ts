@@ -46,6 +46,7 @@ export const refuseServiceAsImage = async (
         {
           text: 'for a one-off container use',
           command: `serfnode compose run --rm ${name} COMMAND`,
+          is_local: docker === undefined,
         },
       ],
     },

@@ -62,7 +62,7 @@ const findHostProblem = (view: ReplicaView, { hosts }: PlacementView): string | 
 /** Why a waiting replica will not start without help, if so. */
 export const findStartObstacle = async (
   control: ReplicaControl,
-  { project, service, status, host, stuck }: ReplicaView,
+  { project, service, status, host, stuck, steps }: ReplicaView,
 ): Promise<string | undefined> => {
   // One that is held for its data has no task.
   if (host && stuck && !status) return `does not run: ${stuck}`
@@ -71,5 +71,6 @@ export const findStartObstacle = async (
   const { state, trouble } =
     services.find((each) => each.project === project && each.name === service) ?? {}
   if (state !== 'failed' || !trouble) return undefined
-  return `does not run: ${formatReason(trouble, commandPrefix(control.context))}`
+  // The replica's own steps follow the message already.
+  return `does not run: ${steps ? trouble.reason : formatReason(trouble, commandPrefix(control.context))}`
 }

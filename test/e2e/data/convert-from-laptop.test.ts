@@ -108,8 +108,8 @@ describe('volume convert from a laptop', { skip: noLab() }, () => {
     await untilMatch(readLog, /begin/)
     const output = await succeeds('volume convert ./data -y')
     assert.equal((await job).code, 0)
-    await refuses('start stopped', /waits for serfnode up/)
-    await refuses('jobs run job', /waits for serfnode up/)
+    await refuses('start stopped', /waits for an up with [^;]*; [^;]*volume convert \.\/data$/m)
+    await refuses('jobs run job', /waits for an up with the volume/)
     await laptop.write(
       `${MINE}/compose.yaml`,
       followFileChanges({ 'compose.yaml': FILE }, output)['compose.yaml']!,
