@@ -8,7 +8,7 @@ import { LABEL } from '../../runtime/labels.ts'
 import { imageNameKey } from '../../spec/service/image-identity.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import { HOST_NODE } from '../hosts/host-node.ts'
-import { lacksImagesApi } from '../legacy/up/old-node.ts'
+import { hasImagesApi } from '../legacy/up/old-node.ts'
 import type { ImageUse } from './service-images.ts'
 
 export type DeployedImageView = ApiBody<'DeployedImages'>['images'][number]
@@ -52,7 +52,7 @@ export const readClusterImages = async (
   const { host, cluster } = connection
   const names = [...new Set(uses.map(({ ref }) => ref))]
   const answer =
-    names.length > 0 && cluster.hosts.length > 0 && !lacksImagesApi(cluster)
+    names.length > 0 && hasImagesApi(cluster)
       ? await host.post('/v1/images/resolve', { names })
       : undefined
   const others = cluster.hosts.filter(({ id }) => id !== cluster.self)

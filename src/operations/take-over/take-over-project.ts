@@ -12,7 +12,7 @@ import { warn } from '../../lib/terminal/screen.ts'
 import { ignoreNotFound } from '../../runtime/remove-container.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import type { OperationContext } from '../context.ts'
-import { lacksPreview } from '../legacy/up/old-node.ts'
+import { hasPreview } from '../legacy/up/old-node.ts'
 import { withNodeLock } from '../replace-node/node-lock.ts'
 import type { Specs } from '../up/adjust-specs.ts'
 import { isComposeContainer, isOneOff } from './compose-containers.ts'
@@ -50,7 +50,7 @@ export const takeOverProject = async <Result>(
     try {
       await writeJournal(docker, { project, image }, journal)
       await markVolumes(docker, journal)
-      if (!lacksPreview(cluster)) await checkPlacement(project, journal, specs, host)
+      if (hasPreview(cluster)) await checkPlacement(project, journal, specs, host)
       await setAside(journal, deps)
       result = await deployWithLateAbort(deploy, context.signal)
       assertWithVolumes(journal, specs, listRemoteReplicas(await host.hosts()))

@@ -34,7 +34,8 @@ export const prepareHosts = async (
     ...deps,
     engines: toHostEngines(host, cluster),
   })
-  const specs = toStoredSpecs(plan.specSources, mountPlans)
+  const isAsPlanned = mountPlans.every((each) => mounts.plans.includes(each))
+  const specs = isAsPlanned ? plan.specs : toStoredSpecs(plan.specSources, mountPlans)
   const configured = (plan.changes?.services ?? []).flatMap(({ name, action }) =>
     action === 'configure' ? name : [],
   )

@@ -2,7 +2,7 @@ import type { PostRoutes } from '../../../connect/api/routes.ts'
 import type { PlacementView } from '../../../views/placement-view.ts'
 import type { ServiceView } from '../../../views/service-view.ts'
 import type { ClusterConnection } from '../../images/cluster-images.ts'
-import { lacksPreview } from '../../legacy/up/old-node.ts'
+import { hasPreview } from '../../legacy/up/old-node.ts'
 
 export type UpPreview = PostRoutes[`/v1/projects/${string}/preview`]
 
@@ -15,12 +15,9 @@ export const readPreview = async (
   project: string,
   request: object = { services: {} },
 ): Promise<UpPreview | undefined> =>
-  cluster === NO_CLUSTER || lacksPreview(cluster)
-    ? undefined
-    : host.post(`/v1/projects/${project}/preview`, request)
+  hasPreview(cluster) ? host.post(`/v1/projects/${project}/preview`, request) : undefined
 
 export const readProjectServices = async (
-  { host, cluster }: ClusterConnection,
+  { host }: ClusterConnection,
   project: string,
-): Promise<ServiceView[]> =>
-  cluster === NO_CLUSTER ? [] : (await host.services()).filter((view) => view.project === project)
+): Promise<ServiceView[]> => (await host.services()).filter((view) => view.project === project)
