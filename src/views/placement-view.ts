@@ -94,7 +94,9 @@ const findWarnings = (id: string, host: HostRecord, view: ClusterView): string[]
   const { state, liveness } = view
   if (isRemovedHost(state, id)) return [REMOVED_HOST_MESSAGE]
   if (liveness.get(id) === 'unattended') return [describeUnattendedHost(host.name)]
-  return liveness.get(id) === 'up' ? [...listWarnings(host), ...describeSlowDrains(host, view)] : []
+  return liveness.get(id) === 'up'
+    ? [...listRecordedWarnings(host), ...describeSlowDrains(host, view)]
+    : []
 }
 
 const describeSlowDrains = (host: HostRecord, view: ClusterView): string[] =>
@@ -103,7 +105,12 @@ const describeSlowDrains = (host: HostRecord, view: ClusterView): string[] =>
       `an old container of ${replicaKeyOfId(replicaId)} waits for the router of ${awaited.join(', ')} to stop sending it requests`,
   )
 
-const listWarnings = ({ ports, network, warnings = [], ...health }: HostRecord): string[] => [
+const listRecordedWarnings = ({
+  ports,
+  network,
+  warnings = [],
+  ...health
+}: HostRecord): string[] => [
   ...listHealthWarnings(health),
   ...warnings,
   ...Object.entries(ports).flatMap(([project, { error }]) =>

@@ -4,16 +4,16 @@ import { isOlderThan } from '../../spec/versions/is-older-than.ts'
 import type { KeyVersion } from '../../spec/versions/versioned-keys.ts'
 import type { HostView } from '../../views/placement-view.ts'
 
-/** Throws CommandError `conflict` if one of the hosts is older than `since`, the version that has `feature`. */
+/** Throws CommandError `conflict` if one of the hosts is older than `since`. `purpose` follows "too old". */
 export const refuseOlderHosts = (
   hosts: readonly HostView[],
   since: KeyVersion,
-  feature: string,
+  purpose: string,
 ): void => {
   const older = hosts.filter((host) => isOlderThan(host, since))
   if (older.length === 0) return
   const names = older.map(({ name }) => name).join(', ')
-  throw new CommandError('conflict', `the Serfnode on ${names} is too old for ${feature}`, {
+  throw new CommandError('conflict', `the Serfnode on ${names} is too old ${purpose}`, {
     hint: describeUpdates(older),
   })
 }

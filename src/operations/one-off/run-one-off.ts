@@ -81,7 +81,7 @@ export const runOneOff = async (
     refuseOlderHosts(
       cluster.hosts.filter(({ id }) => id === target.id),
       '1.1.0',
-      'run --rm',
+      'for run --rm',
     )
   if (!target.isLocal && !err.hidesProgress) err.line(printable(`running on ${target.name}`))
   const placed = { ...oneOff, spec: withPathsOfHost(spec, target.id) }

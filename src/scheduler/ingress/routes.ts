@@ -6,7 +6,6 @@ import {
   resolveRoutes,
   routeOwner,
   type ServiceRoute,
-  type ShadowedRoute,
   withAges,
 } from '../../spec/ingress/resolve-routes.ts'
 import type { Route } from '../../spec/ingress/routes.ts'
@@ -19,16 +18,13 @@ import {
   type RoutedUpdate,
 } from './earlier-ports.ts'
 
-export { resolveRoutes, routeOwner, type ServiceRoute, type ShadowedRoute }
+export { resolveRoutes, routeOwner, type ServiceRoute }
 
 type RouteTable = Pick<Table, 'get'>
 
 /** Those that proxies serve, the oldest first. They contain keys and password hashes. */
 export const readRoutes = (table: RouteTable, state: RoutedState): ServiceRoute[] =>
   resolveRoutes(readStoredRoutes(table, state)).served
-
-export const readShadowedRoutes = (table: RouteTable, state: RoutedState): ShadowedRoute[] =>
-  resolveRoutes(readStoredRoutes(table, state)).shadowed
 
 /** The record of a removed service does not count: it may outlast the service. */
 export const readStoredRoutes = (table: RouteTable, state: RoutedState): ServiceRoute[] => {

@@ -1,10 +1,8 @@
 // Up to 1.1.0, for running hosts. The commands for volumes that such a host has no route for.
-import { CommandError } from '../../../lib/command-error.ts'
-import { isOlderThan } from '../../../spec/versions/is-older-than.ts'
 import type { HostView } from '../../../views/placement-view.ts'
-import { describeUpdates } from '../../hosts/refuse-older-hosts.ts'
+import { refuseOlderHosts } from '../../hosts/refuse-older-hosts.ts'
 
-/** Each `since` is the first version that can, and each `purpose` follows "too old". */
+/** Each `since` is the first version that can. */
 const FEATURES = {
   handovers: { since: '1.1.0', purpose: 'to move or copy volumes' },
   'requested-copies': { since: '1.9.4', purpose: 'to copy on request' },
@@ -18,10 +16,5 @@ export const requireVolumeFeature = (
   hosts: readonly HostView[],
 ): void => {
   const { since, purpose } = FEATURES[feature]
-  const older = hosts.filter((host) => isOlderThan(host, since))
-  if (older.length === 0) return
-  const names = older.map(({ name }) => name).join(', ')
-  throw new CommandError('conflict', `the Serfnode on ${names} is too old ${purpose}`, {
-    hint: describeUpdates(older),
-  })
+  refuseOlderHosts(hosts, since, purpose)
 }

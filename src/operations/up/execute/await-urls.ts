@@ -72,7 +72,7 @@ export const awaitUrls = async (
   const failed = last.proxies.filter(hasFailed)
   if (failed.length > 0) throw toProxyError(project, failed)
   assertNotTaken(last.urls)
-  for (const warning of listWarnings(last, request.before, commandPrefix(context)))
+  for (const warning of listUrlWarnings(last, request.before, commandPrefix(context)))
     warn(context.err, printable(warning))
   return last.urls
 }
@@ -168,7 +168,7 @@ const assertNotTaken = (urls: readonly UrlView[]): void => {
   })
 }
 
-const listWarnings = (
+const listUrlWarnings = (
   { urls, proxies }: IngressView,
   before: IngressView | undefined,
   prefix: string,

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { deleteServices } from '../../../../src/scheduler/desired-state.ts'
 import { computeProxyDigest } from '../../../../src/scheduler/ingress/proxy-digest.ts'
-import { readShadowedRoutes } from '../../../../src/scheduler/ingress/routes.ts'
+import { readStoredRoutes, resolveRoutes } from '../../../../src/scheduler/ingress/routes.ts'
 import { toServiceSpec } from '../../../../src/spec/compose/service-spec.ts'
 import { INGRESS_PROJECT } from '../../../../src/spec/ingress/system-project.ts'
 import { IMAGE, loadProject } from '../../../spec/compose/load-project.ts'
@@ -131,7 +131,8 @@ describe('the routes of a node', () => {
     await up('shop', [{ port: 81 }])
     await assert.rejects(up('blog', [{}]), /taken by shop\/web/)
     assert.deepEqual(listServed(sim), ['https://a.test shop/web:81'])
-    assert.equal(readShadowedRoutes(table, sim.host('h1').view!.state)[0]?.takenBy.project, 'shop')
+    const { shadowed } = resolveRoutes(readStoredRoutes(table, sim.host('h1').view!.state))
+    assert.equal(shadowed[0]?.takenBy.project, 'shop')
     await actions.down('shop')
     assert.deepEqual(listServed(sim), ['https://a.test blog/web:80'])
   })
