@@ -1,3 +1,5 @@
+import { ensureAptProgram } from '../../scripts/setup/apt.ts'
+import { createSteps } from '../../scripts/setup/steps.ts'
 import {
   DISTANT_LAB,
   FAST_MEGABITS,
@@ -17,6 +19,7 @@ const NODE_PACKAGE = 'find /srv/npm-cache -type f -size +20M'
 
 const measure = async (lab: Lab, samples: Samples): Promise<void> => {
   const { laptop, servers, changeLine } = await openDistantServers(lab)
+  await laptop.host.exec(['sh', '-c', 'ln -s "$(command -v rsync)" /srv/bin'])
   await slowUplink(lab, laptop.host)
   const first = lab.host('h1').address
   const sent = (line: string) => megabytesSent(laptop.host, () => laptop.shell(line))
@@ -60,6 +63,7 @@ export const laptopUplink: Scenario = {
   run: async (context) => {
     const samples: Samples = { hostAdd: [], nodePackage: [], build: [], rsync: [] }
     const { hosts, images } = DISTANT_LAB
+    await ensureAptProgram('rsync', createSteps(), context.signal)
     await runSeries(context, 'a new lab', context.runs(3), () =>
       withLab(context, hosts, (lab) => measure(lab, samples), images),
     )

@@ -1,4 +1,4 @@
-// @test tier=slow needs=docker,python3
+// @test tier=slow needs=docker,python3,newest-engine
 // The bytes that leave a laptop. To save time, its link is slow only for the last, small upload.
 
 import assert from 'node:assert/strict'

@@ -49,7 +49,7 @@ export const openDistantServers = async (lab: Lab) => {
     await server.docker('rmi', IMAGE)
     await denyIncoming(server)
   }
-  const tools = `for program in tar gzip rsync; do ln -sf "$(command -v $program)" /srv/bin; done`
+  const tools = `for program in tar gzip; do ln -sf "$(command -v $program)" /srv/bin; done`
   await laptop.host.exec([
     'sh',
     '-ec',
