@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs'
 import type { OpenClusterSession } from '../../connect/clusters/cluster-session.ts'
 import { clustersFolder } from '../../connect/clusters/config-files.ts'
+import { isSshFailure } from '../../drivers/docker/endpoint/ssh-failure.ts'
 import { restyle } from '../../lib/terminal/screen.ts'
 import { pause, untilAborted } from '../../lib/time.ts'
 import { beforeEngine } from '../before-engine.ts'
@@ -59,5 +60,10 @@ const mayBeElsewhere = async (context: CommandContext): Promise<boolean> => {
 /** It does not abort the command: for an attached `up`, that would mean to stop the services. */
 const unlessLost = (running: Promise<number>, lost: AbortSignal): Promise<number> => {
   const givingUp = untilAborted(lost).then(() => pause(LOST_GRACE_MS))
-  return Promise.race([running, givingUp.then(() => 1)]).finally(() => lost.throwIfAborted())
+  const ending = running.catch(async (error: unknown) => {
+    // The sessions of a login end a moment before the login is seen to end.
+    if (isSshFailure(error)) await pause(LOST_GRACE_MS, lost)
+    throw error
+  })
+  return Promise.race([ending, givingUp.then(() => 1)]).finally(() => lost.throwIfAborted())
 }

@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { runOnTarget } from '../../../src/cli/clusters/run-on-target.ts'
+import type { Command } from '../../../src/cli/command.ts'
 import { requireCluster, saveCluster } from '../../../src/connect/clusters/cluster-store.ts'
+import { toSshError } from '../../../src/drivers/docker/endpoint/ssh-failure.ts'
 import { untilAborted } from '../../../src/lib/time.ts'
 import { untilEqual } from '../../support/eventually.ts'
 import { createLaptop, type Laptop, namedHost } from './laptop.ts'
@@ -122,5 +125,27 @@ describe('a remembered cluster', () => {
     const { code, stderr } = await running
     assert.match(stderr, /lost the connection to h1 of the cluster shop/)
     assert.deepEqual([code, h2.posts], [1, []])
+  })
+
+  /** Runs a command whose ssh session ends without a message, as it does when its login ends. */
+  const runWithFailingSession = async ({ connect, context }: Laptop, afterwards = () => {}) => {
+    const session = connect()
+    await session.reach()
+    const run = async (): Promise<number> => {
+      setTimeout(afterwards, 100)
+      throw new Error('run the command', { cause: toSshError({ at: 'h1', host: 'h1' }, 255, '') })
+    }
+    const command = { options: [] } as unknown as Command
+    return runOnTarget({ name: 'exec', command, options: {}, session, run }, context)
+  }
+
+  test('names the lost host when a session fails before its login is seen to end', async (t) => {
+    const laptop = await createLaptop(t)
+    const running = runWithFailingSession(laptop, () => laptop.h1.cable.abort())
+    await assert.rejects(running, /lost the connection to h1 of the cluster shop/)
+  })
+
+  test('keeps the error of a failed session while its login lasts', async (t) => {
+    await assert.rejects(runWithFailingSession(await createLaptop(t)), /run the command/)
   })
 })

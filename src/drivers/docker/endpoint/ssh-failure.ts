@@ -1,4 +1,4 @@
-import { DockerError, type DockerErrorCode } from '../errors.ts'
+import { DockerError, type DockerErrorCode, isDockerError } from '../errors.ts'
 
 type KnownFailure = [
   pattern: RegExp,
@@ -101,3 +101,8 @@ export const toSshError = (
     facts: { ...facts, hint, ...(hostKey && { hostKey }) },
   })
 }
+
+/** Whether ssh itself caused the error, and not the remote command: it then exits with 255. */
+export const isSshFailure = (error: unknown): boolean =>
+  (isDockerError(error) && error.facts['exitCode'] === 255) ||
+  (error instanceof Error && isSshFailure(error.cause))
