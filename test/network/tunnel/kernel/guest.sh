@@ -63,9 +63,14 @@ check() { echo 1 "$@" | in_router 1 perl /test/checks.pl 7840 | cat; }
 
 # Turns router 1 to a fallback that passes nothing on, and sends one datagram from there over UDP.
 try_udp() {
-  in_router 1 wg set wg0 peer "$(in_router 1 wg show wg0 peers)" endpoint 172.21.0.1:9000
   perl /test/traffic.pl capture 172.21.0.1 496 >/tmp/datagram &
-  until [ -s /tmp/datagram ]; do check ping 464 1 10.210.0.22 >/dev/null; done
+  local deadline=$((SECONDS + 60))
+  until [ -s /tmp/datagram ]; do
+    [ $SECONDS -lt $deadline ] || { echo 'no datagram was captured'; return; }
+    # In every round, since any packet of the peer, such as a keepalive, turns WireGuard back to it.
+    in_router 1 wg set wg0 peer "$(in_router 1 wg show wg0 peers)" endpoint 172.21.0.1:9000
+    check ping 464 1 10.210.0.22 >/dev/null
+  done
   check send 172.22.0.2 7840 "$(</tmp/datagram)" 512 10.210.0.22
   rm /tmp/datagram
 }
