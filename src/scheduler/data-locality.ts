@@ -1,6 +1,8 @@
 // Finds the hosts that have a replica's data: its named volumes, anonymous volumes and bind mounts.
 // Several hosts may have a volume of the same name; the one that used it last has the real data.
 
+import type { Advice } from '../lib/steps.ts'
+import { shellQuote } from '../lib/strings.ts'
 import { hostBoundResources } from '../spec/service/service-spec.ts'
 import { findHolder, listHolders } from './custody/handovers.ts'
 import { checkConstraints } from './filters.ts'
@@ -16,6 +18,9 @@ import type { ClusterView } from './view.ts'
 import { findVolumes } from './volumes/lost-volumes.ts'
 
 type LocalityView = Pick<ClusterView, 'state' | 'slots'>
+
+const PLACE_ANEW =
+  'undo that change; or to place it from scratch, take the whole project down, which stops it, and run up again'
 
 /** The key in `dataUsedAt` for a replica's bind mounts. */
 const bindMountKey = (replicaKey: string): string => `${replicaKey}/folder`
@@ -105,7 +110,7 @@ export const checkDataLoss = (
   serviceKey: string,
   next: ServiceVersion,
   view: LocalityView,
-): string | undefined => {
+): Advice | undefined => {
   const { state, slots } = view
   const current = state.services.get(serviceKey)?.spec
   const { has_data, is_global, volumes } = next.spec.placement
@@ -120,15 +125,23 @@ export const checkDataLoss = (
     (slot) => slot.serviceKey === serviceKey && listHolders(state, slot).length > 0,
   )
   const newVolumeHost = hasMoved || checkConstraints(next, next.home, state) ? hosts[0] : next.home
-  const hasVolume = (hostId: string, volume: string): boolean => {
+  const findHosts = (volume: string): (string | undefined)[] => {
     const locations = locateVolume(volume, view)
-    return locations.length > 0 ? locations.includes(hostId) : hostId === newVolumeHost
+    return locations.length > 0 ? locations : [newVolumeHost]
   }
-  const checkHost = (hostId: string): string | undefined => {
-    const missing = addedVolumes.find((volume) => !hasVolume(hostId, volume))
-    if (missing !== undefined) return `does not have the volume ${missing}`
-    return addsResource ? checkConstraints(next, hostId, state) : undefined
+  for (const hostId of hosts) {
+    const missing = addedVolumes.find((volume) => !findHosts(volume).includes(hostId))
+    const unfit =
+      missing === undefined
+        ? addsResource && checkConstraints(next, hostId, state)
+        : `does not have the volume ${missing}`
+    if (!unfit) continue
+    const text = `${serviceKey} runs on ${hostName(state, hostId)}, which ${unfit}`
+    // After a `down`, its data would still be on that host, and the added volume on another.
+    const [target] = missing !== undefined && current.placement.has_data ? findHosts(missing) : []
+    if (target === undefined) return { text: `${text}; ${PLACE_ANEW}` }
+    const command = `serfnode move ${serviceKey} ${shellQuote(hostName(state, target))}`
+    return { text, steps: [{ text: 'undo that change, or first move its other data', command }] }
   }
-  const unfit = hosts.find(checkHost)
-  return unfit && `${serviceKey} runs on ${hostName(state, unfit)}, which ${checkHost(unfit)}`
+  return undefined
 }

@@ -177,11 +177,7 @@ export const planUpdate = (
     ...(keepsVersions && current.lastStable && { lastStable: current.lastStable }),
   }
   const dataLoss = checkDataLoss(serviceKey, next, view)
-  if (dataLoss) {
-    const hint =
-      'undo that change; or to place it from scratch, take the whole project down, which stops it, and run up again'
-    throw new SchedulerError('conflict', `${dataLoss}; ${hint}`)
-  }
+  if (dataLoss) throw new SchedulerError('conflict', dataLoss.text, { steps: dataLoss.steps })
 
   // An update during a rollout falls back to the version that was stable before both.
   const isStable = current.converged || isServingFirstVersion(serviceKey, next.spec, view)

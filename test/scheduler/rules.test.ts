@@ -182,7 +182,7 @@ describe('a volume', () => {
     const sim = running({ db, web: spec({ replicas: 3 }) })
     assert.throws(
       () => sim.up('h2', { web: { ...db, replicas: 3 } }),
-      /does not have the volume data/,
+      /does not have the volume data; undo that change; or to place it from scratch/,
     )
   })
 

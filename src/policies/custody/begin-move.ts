@@ -6,12 +6,13 @@ import { hasHeardFrom } from '../../scheduler/custody/holds.ts'
 import { type DataMove, isUnfinished, volumeNames } from '../../scheduler/custody/records.ts'
 import { SEE_PS } from '../../scheduler/custody/volume-steps.ts'
 import { SchedulerError } from '../../scheduler/desired-state.ts'
+import { isDrained } from '../../scheduler/filters.ts'
 import { resolveHostId } from '../../scheduler/host-spec.ts'
 import { hostName, volumeKey } from '../../scheduler/state.ts'
 import { type ClusterView, isWorking } from '../../scheduler/view.ts'
 import { describeLoss, isLost } from '../../scheduler/volumes/lost-volumes.ts'
 import { listVolumes } from '../../views/diagnosis/custody-notes.ts'
-import { checkMovable, checkTarget, chooseTarget } from './check-target.ts'
+import { checkMovable, checkTarget, chooseTarget, describeDrain } from './check-target.ts'
 import type { CustodyContext } from './custody-context.ts'
 import { chooseUnusedTarget, listOwnVolumes, planUnusedMove } from './plan-unused-move.ts'
 import { type Obstacle, refusal } from './refusals.ts'
@@ -38,7 +39,11 @@ export const beginMove = (
     services.length > 0
       ? chooseTarget(view, services, candidates)
       : chooseUnusedTarget(view, serviceKey, candidates)
-  if (to === undefined) throw refusal(`move ${subject}`, error)
+  if (to === undefined) {
+    const drained = candidates.find((id) => id !== view.self && isDrained(state, id))
+    const steps = drained === undefined ? [] : describeDrain(hostName(state, drained)).steps
+    throw refusal(`move ${subject}`, { text: error, steps })
+  }
   const generation = currentGeneration(state, volumes) + 1
   const move: DataMove = {
     id: context.newId(),

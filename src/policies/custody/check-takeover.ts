@@ -2,7 +2,6 @@
 // commits, and the host publishes the answer while nothing is lost yet.
 
 import type { Advice } from '../../lib/steps.ts'
-import { shellQuote } from '../../lib/strings.ts'
 import { findStandbyPolicy, listSpecs } from '../../scheduler/custody/data-unit.ts'
 import type { StoredCopy } from '../../scheduler/custody/stored-copies.ts'
 import { toHostRemovalStep, toUpStep } from '../../scheduler/custody/volume-steps.ts'
@@ -14,7 +13,7 @@ import type { ClusterView } from '../../scheduler/view.ts'
 import { specImages } from '../../spec/service/image-identity.ts'
 import { isFetchOf, specCopies } from '../../spec/service/mounted-paths.ts'
 import { needsQuorum } from '../../spec/service/service-spec.ts'
-import { checkMovable, checkTarget } from './check-target.ts'
+import { checkMovable, checkTarget, describeDrain } from './check-target.ts'
 
 type TakeoverRule = (view: ClusterView, copy: StoredCopy) => Advice | undefined
 
@@ -43,11 +42,7 @@ const fittingHost: TakeoverRule = (view, { services, from, to }) => {
   if (isDegraded(state, to))
     return { text: `${name} is degraded; ${adviseOnEngine(state.hosts.get(to)?.overload)}` }
   if (from === to && !isGlobal) return checkMovable(state, [])
-  if (isDrained(state, to))
-    return {
-      text: `${name} is drained`,
-      steps: [{ text: 'to end that', command: `serfnode host undrain ${shellQuote(name)}` }],
-    }
+  if (isDrained(state, to)) return describeDrain(name)
   const unfit = checkTarget(view, services, from, to)
   return unfit
     ? {

@@ -1,6 +1,7 @@
 // Whether services could run with their data on another host. Pure.
 
 import type { Advice } from '../../lib/steps.ts'
+import { shellQuote } from '../../lib/strings.ts'
 import { listSpecs } from '../../scheduler/custody/data-unit.ts'
 import { describeAbsence } from '../../scheduler/departed-hosts.ts'
 import { checkConstraints, isDrained } from '../../scheduler/filters.ts'
@@ -119,3 +120,8 @@ export const chooseTarget = (
       'there is no other host',
   }
 }
+
+export const describeDrain = (name: string): Advice => ({
+  text: `${name} is drained`,
+  steps: [{ text: 'to end that', command: `serfnode host undrain ${shellQuote(name)}` }],
+})

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { observeCluster } from '../../../src/history/observe-cluster.ts'
 import { createTimeline } from '../../../src/history/timeline.ts'
+import { describeError } from '../../../src/lib/errors.ts'
 import { updateHostSpec } from '../../../src/scheduler/host-spec.ts'
 import { diagnoseCluster } from '../../../src/views/diagnosis/cluster-diagnosis.ts'
 import { describeStandby } from '../../../src/views/diagnosis/custody-notes.ts'
@@ -49,6 +50,16 @@ test('the problem of a lost host has the steps of a copy that would not take ove
   })
   assert.equal(problem?.kind, 'host-lost')
   assert.ok(problem.steps?.some(({ command }) => command === 'serfnode host undrain h2'))
+})
+
+test('a move to a drained host is refused with the step that ends the drain', async () => {
+  const sim = await simulateCustody({ db: withStandby() })
+  sim.on('h1', (table) => updateHostSpec(table, sim.host('h1').view!, 'h2', { drained: true }))
+  await sim.run(10_000)
+  assert.throws(
+    () => sim.move('h1', 'h2'),
+    (error) => /h2 is drained; to end that: serfnode host undrain h2$/.test(describeError(error)),
+  )
 })
 
 describe('a recent change has the steps', () => {

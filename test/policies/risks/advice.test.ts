@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { describeError } from '../../../src/lib/errors.ts'
 import { capabilityLabels } from '../../../src/spec/versions/capabilities.ts'
 import { IMAGE_WITH_VOLUME } from '../../scheduler/simulated-mounts.ts'
 import {
@@ -112,9 +113,8 @@ describe("after following the advice, a service survives its host's death", () =
       await sim.deploy(app(ANONYMOUS))
       assert.deepEqual(sim.causes(), ['anonymous-volume /data'])
       if (host === 'h2') {
-        await assert.rejects(
-          sim.deploy(BESIDE_ANONYMOUS),
-          /take the whole project down, which stops it/,
+        await assert.rejects(sim.deploy(BESIDE_ANONYMOUS), (error) =>
+          describeError(error).endsWith('first move its other data: serfnode move shop/app h1'),
         )
         sim.move('h2', 'h1', 'app')
         await sim.until(() => `${sim.where('app')}` === 'h1')
