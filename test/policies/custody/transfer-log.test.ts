@@ -121,7 +121,7 @@ describe('the log of a host', () => {
     void sim.importOn('h1', 1n)
     await sim.settle()
     assertLog(sim, 'h1', [
-      "h1 has refused a user's request to import data: the command ended before the archive was complete",
+      "h1 has refused a user's request to import data: the command ended without sending a whole, valid archive",
       'a user has begun the import of data on h1',
       'the import of data on h1 is done',
     ])

@@ -130,7 +130,7 @@ export const createArchiveRequests = (
         recordRefusal(
           context,
           describeImport(abandoned),
-          'the command ended before the archive was complete',
+          'the command ended without sending a whole, valid archive',
         )
       endedLeases = [...endedLeases, id].slice(-MAX_ENDED_LEASES)
       context.wake()
