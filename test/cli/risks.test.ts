@@ -66,7 +66,14 @@ describe('the report of what would not survive', () => {
     const { succeed } = await openHost(t, [newer])
     assert.deepEqual(JSON.parse(await succeed('what-if --json')), {
       hosts: 2,
-      risks: [{ ...newer, reason: 'something new', advice: 'see: serfnode explain shop/web' }],
+      risks: [
+        {
+          ...newer,
+          reason: 'something new',
+          steps: [{ text: 'see', command: 'serfnode explain shop/web' }],
+          advice: 'see: serfnode explain shop/web',
+        },
+      ],
     })
   })
 })

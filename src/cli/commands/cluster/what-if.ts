@@ -17,7 +17,7 @@ const printRisks = async (host: HostClient, json: boolean | undefined, context: 
   if (json) {
     const described = risks.map((risk) => {
       const { reason, steps } = describeRisks([risk])
-      return { ...risk, reason, advice: formatSteps(steps) }
+      return { ...risk, reason, steps, advice: formatSteps(steps) }
     })
     out.line(JSON.stringify({ hosts, risks: described }, null, 2))
   } else if (hosts < 2)
