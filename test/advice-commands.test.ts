@@ -22,6 +22,8 @@ const EXEMPT = {
   'cluster/keys/keyring-tracker.ts': "the node's log",
   'runtime/replicas/drain.ts': "the node's log",
   'spec/node-file/load-settings.ts': "the node's log",
+  'agent/node/state-files.ts': "the node's log",
+  'runtime/reconciler/status-log.ts': "the node's log",
   'cli/commands/inspect/open.ts': "a line for the host's own shell",
 }
 
@@ -50,14 +52,16 @@ const findCommands = (source: string): string[] =>
     ),
   ].flatMap(([line, words = '']) => (isForCluster(words) ? line : []))
 
-test('a command for the cluster is a step, and is in no sentence', () => {
-  const found = readdirSync(SRC, { recursive: true, encoding: 'utf8' })
+const searchSources = (find: (source: string) => string[]): string[] =>
+  readdirSync(SRC, { recursive: true, encoding: 'utf8' })
     .filter((path) => /\.tsx?$/.test(path))
     .filter((path) => !Object.keys(EXEMPT).some((start) => path.startsWith(start)))
     .flatMap((path) =>
-      findCommands(readFileSync(new URL(path, SRC), 'utf8')).map((line) => `${path}: ${line}`),
+      find(readFileSync(new URL(path, SRC), 'utf8')).map((line) => `${path}: ${line}`),
     )
-  assert.deepEqual(found, [])
+
+test('a command for the cluster is a step, and is in no sentence', () => {
+  assert.deepEqual(searchSources(findCommands), [])
 })
 
 test('the search finds a command in a sentence, and none in a step', () => {
@@ -65,4 +69,25 @@ test('the search finds a command in a sentence, and none in a step', () => {
     'serfnode host rm h',
   ])
   assert.deepEqual(findCommands("{ text: 'if it is gone', command: 'serfnode host rm h1' }"), [])
+})
+
+const DOCKER_CHANGE = /\bdocker ((?!context)\S+ (create|rm|disconnect)|rm|stop|start|restart|unpause)\b/
+const MACHINE =
+  /\b[oO]n (\$\{|(this|that|its|their|the) (host|machine|server)|one of)|\bthere[`',:]/
+
+const findUnplacedDockerCommands = (source: string): string[] =>
+  NOT_ADVICE.reduce((text, pattern) => text.replace(pattern, ''), source)
+    .split('\n')
+    .filter((line) => DOCKER_CHANGE.test(line) && !MACHINE.test(line))
+
+// It gets no -c or -H, so on a laptop it would change the laptop's own engine.
+test('advice to change something with docker names the machine', () => {
+  const found = searchSources(findUnplacedDockerCommands)
+  // Its sentence, which names the machine, is some lines further down.
+  assert.deepEqual(
+    found.filter((line) => !line.startsWith('operations/hosts/leave/kept-data.ts')),
+    [],
+  )
+  assert.equal(findUnplacedDockerCommands("'delete it: docker volume rm data'").length, 1)
+  assert.deepEqual(findUnplacedDockerCommands("'on that host: docker volume rm data'"), [])
 })

@@ -22,7 +22,7 @@ const OBSTACLES = {
   unplaced: ['has no host', SEE_WHY],
   'lacks-volume': ['waits for a volume that is gone', SEE],
   stopped: ['is stopped', { text: 'to start it', command: 'serfnode start' }],
-  paused: ['is paused; resume its container with: docker unpause'],
+  paused: ['is paused; resume its container on its host: docker unpause'],
   'always-restarted': ['is always restarted, so it never completes; give it restart: "no"'],
   'cannot-start': ['cannot start either', SEE_WHY],
   cycle: ['is part of a dependency cycle; remove one depends_on'],

@@ -155,7 +155,10 @@ const pausedReplica: StatusRule = ({ service, unfinished }) => {
   const paused = unfinished.map(currentReport).find((report) => report?.status.state === 'paused')
   return (
     paused &&
-    failed(service.spec, `paused; to resume it: docker unpause ${paused.status.container}`)
+    failed(
+      service.spec,
+      `paused; to resume it on its host: docker unpause ${paused.status.container}`,
+    )
   )
 }
 

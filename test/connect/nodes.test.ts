@@ -87,10 +87,10 @@ describe('resolving a node', () => {
   test('needs the node to be running', () => {
     const stopped = [node('a', { state: 'exited' })]
     assert.throws(() => selectRunningNode(stopped, 'box-a'), {
-      facts: { hint: 'start it: docker start box-a' },
+      facts: { hint: 'start it on its machine: docker start box-a' },
     })
     assert.throws(() => selectRunningNode(stopped), {
-      facts: { hint: 'start one: docker start box-a' },
+      facts: { hint: 'start one on its machine: docker start box-a' },
     })
     assert.throws(() => selectRunningNode([]), { code: 'no-node' })
   })

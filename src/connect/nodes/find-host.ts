@@ -49,12 +49,12 @@ export const findNodeOutage = ({ Name, State }: ContainerInspect): Advice | unde
     steps: [step],
   })
   if (State.Status === 'paused')
-    return is('is paused', { text: 'resume it', command: `docker unpause ${name}` })
+    return is('is paused', { text: 'resume it on its machine', command: `docker unpause ${name}` })
   if (State.Restarting)
     return is('keeps restarting', { text: 'see why', command: `serfnode logs ${name}` })
   return State.Running
     ? undefined
-    : is('is stopped', { text: 'start it', command: `docker start ${name}` })
+    : is('is stopped', { text: 'start it on its machine', command: `docker start ${name}` })
 }
 
 export const assertNoOutage = (node: ContainerInspect): void => {
@@ -76,7 +76,7 @@ export const requireHost = async (context: ConnectContext): Promise<HostClient> 
   if (!node?.State.Running) {
     throw new CommandError('no-node', 'no node runs services on this host', {
       hint: node
-        ? `start it: docker start ${node.Name.slice(1)}`
+        ? `start it on its machine: docker start ${node.Name.slice(1)}`
         : [{ text: 'start some with', command: 'serfnode up' }],
     })
   }

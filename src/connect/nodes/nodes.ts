@@ -261,7 +261,7 @@ export const selectRunningNode = (
                 command: `serfnode logs ${node.container}`,
               },
             ]
-          : `start it: docker ${node.state === 'paused' ? 'unpause' : 'start'} ${node.container}`,
+          : `start it on its machine: docker ${node.state === 'paused' ? 'unpause' : 'start'} ${node.container}`,
     })
   }
   const running = nodes.filter(({ state }) => state === 'running')
@@ -290,7 +290,7 @@ const adviseStart = (stopped: readonly NodeOnEngine[]): Hint => {
           command: 'serfnode up',
         },
       ]
-    : `start one: docker start ${stopped.map(({ container }) => container).join(' ')}`
+    : `start one on its machine: docker start ${stopped.map(({ container }) => container).join(' ')}`
 }
 
 export const CLI_PATH = '/usr/local/bin/serfnode'

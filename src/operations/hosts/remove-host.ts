@@ -80,7 +80,7 @@ export const listIdleHostData = async (
     ...(custody?.conversions ?? []).map((each) =>
       each.phase === 'done'
         ? `converted volume ${each.volume} (with all data of its project: ${serfnode} down -v -p ${each.project})`
-        : `unfinished conversion (docker volume rm -f ${each.volume}; ${aimCommand(toConvertStep('', each, each.key, '--cancel'), serfnode)})`,
+        : `unfinished conversion (on its host: docker volume rm -f ${each.volume}; ${aimCommand(toConvertStep('', each, each.key, '--cancel'), serfnode)})`,
     ),
     ...(shared?.certificates_until ? [`certificates (${serfnode} leave)`] : []),
     ...(resets.length > 0 ? [`settings (${serfnode} host set ${resets.join(' ')})`] : []),

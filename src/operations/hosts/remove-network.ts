@@ -19,17 +19,21 @@ export const removeNetwork = async (
     if (error.code === 'not-found') return true
     const inspected = await docker.inspectNetwork(Id).catch(() => undefined)
     const users = inspected && Object.values(inspected.Containers).map(({ Name }) => Name)
-    const reason = explainRefusal(error.message, users, `docker network rm ${Name}`)
+    const reason = explainRefusal(
+      error.message,
+      users,
+      `on its host, run: docker network rm ${Name}`,
+    )
     warn(err, printable(`the Docker network ${Name} stays: ${reason}`))
     return false
   }
 }
 
-const explainRefusal = (refusal: string, users: string[] | undefined, command: string): string => {
-  if (users?.length) return `it is used by ${users.join(', ')}; to remove it later: ${command}`
+const explainRefusal = (refusal: string, users: string[] | undefined, step: string): string => {
+  if (users?.length) return `it is used by ${users.join(', ')}; to remove it later, ${step}`
   // Docker 20.10 can miscount the containers of a network, and recounts them only when it starts.
   if (users && hasCause(refusal, 'network-in-use')) {
-    return `it is empty, but the engine still counts a container in it; after the next restart of Docker, run: ${command}`
+    return `it is empty, but the engine still counts a container in it; after the next restart of Docker ${step}`
   }
-  return `${refusal}; to try again: ${command}`
+  return `${refusal}; to try again, ${step}`
 }

@@ -99,7 +99,7 @@ const refuseLeftBehind = (up: TakingOverUp): UpVerdict[] => {
         (each) => isComposeContainer(each, project.name) && isOneOff(each) && isAttached(each),
       ),
       'one-off containers are running',
-      'wait until they have ended, or break them off: docker stop NAMES',
+      'wait until they have ended, or break them off on their host: docker stop NAMES',
     ),
     ...refuseAny(
       options.removeOrphans ? [] : orphans,
@@ -112,7 +112,7 @@ const refuseLeftBehind = (up: TakingOverUp): UpVerdict[] => {
           isAttached(each) && !orphans.includes(each) && !selected.includes(serviceOf(each)),
       ),
       'these run, and would not be started again',
-      'include their services, by name or with --profile; or take them offline: docker stop NAMES',
+      'include their services, by name or with --profile; or take them offline on their host: docker stop NAMES',
     ),
   ]
 }

@@ -48,7 +48,11 @@ const assertOneSetOfData = (alsoDeployed: readonly JournalEntry[]): void => {
   const message = `both Serfnode and Docker Compose have ${service}, each with its own anonymous volumes`
   throw new CommandError('conflict', message, {
     hint: [
-      [{ text: `to go on with Serfnode's data, which gives up Compose's: docker rm -f ${name}` }],
+      [
+        {
+          text: `to go on with Serfnode's data, which gives up Compose's, on its host: docker rm -f ${name}`,
+        },
+      ],
       // Of two anonymous volumes, a replica inherits the one that was in use last.
       [
         {

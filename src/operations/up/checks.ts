@@ -8,6 +8,8 @@ import { assertSelected, assertServicesExist } from '../project/select-services.
 import { parseScale, refuseCombination, type UpOptions } from './options.ts'
 import { refusal, type UpVerdict } from './plan/verdict.ts'
 
+export type HostNames = { self: string; hosts: readonly { id: string; name: string }[] }
+
 export const checkFlags = (
   project: ComposeProject,
   selected: readonly string[],
@@ -35,15 +37,21 @@ export const throwIfAny = ({ source }: LoadedProject, findings: readonly Finding
   if (problems.length > 0) throw new ConfigError(problems)
 }
 
+/** For advice. Without an id, it is the host of the command; a dry run may have none yet. */
+export const nameHost = ({ self, hosts }: HostNames, hostId = self): string =>
+  hosts.find(({ id }) => id === hostId)?.name ?? 'the machine of the engine'
+
+/** `findPlace` names the host on which the volume or network with that key belongs. */
 export const refuseMissingExternals = (
   project: ComposeProject,
   kind: 'volumes' | 'networks',
   existing: readonly { name: string }[],
+  findPlace: (key: string) => string,
 ): UpVerdict[] =>
   Object.entries(project[kind] ?? {}).flatMap(([key, { name, external }]) => {
     if (!external || existing.some((other) => other.name === name)) return []
     const noun = kind.slice(0, -1)
-    const create = `create it: docker ${noun} create ${name}`
+    const create = `create it on ${findPlace(key)}: docker ${noun} create ${name}`
     const hint = kind === 'networks' ? `start the project that defines it, or ${create}` : create
     const message = `${kind}.${key}: there is no ${noun} ${name}`
     return refusal(new CommandError('usage', message, { hint }))

@@ -204,7 +204,7 @@ const addWarnings = (
     const warnings = [
       ...result.warnings,
       decision.container && hasNewImage(task, decision.container)
-        ? `there is a newer image ${task.image}; to use it: docker restart ${node.containerName}`
+        ? `there is a newer image ${task.image}; to use it, on its machine: docker restart ${node.containerName}`
         : undefined,
       unpublishedPortsWarning({ ports }, observed.node, relayed()),
       remappedPortsWarning({ ports }, relayed()),

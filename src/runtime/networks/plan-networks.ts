@@ -134,7 +134,7 @@ const whyItMustStay = (
 ): string | undefined => {
   const { Name: name, Labels } = network
   if (!isOurs(network) && Labels['com.docker.compose.network'] === undefined)
-    return `a network named ${name} exists that neither Serfnode nor Compose has created; declare it with external: true, or remove it: docker network rm ${name}`
+    return `a network named ${name} exists that neither Serfnode nor Compose has created; declare it with external: true, or remove it on that host: docker network rm ${name}`
   const users = members
     .filter((member) =>
       isAttached(member)
@@ -149,7 +149,7 @@ const whyItMustStay = (
     name === wanted.name
       ? `network ${name} has changed and must be recreated, but`
       : `network ${wanted.name} needs the subnet of ${name}, which`
-  return `${conflict} is in use by ${users.join(', ')}; disconnect it: docker network disconnect ${name} ${users[0]}`
+  return `${conflict} is in use by ${users.join(', ')}; disconnect it on that host: docker network disconnect ${name} ${users[0]}`
 }
 
 const hasServiceContainers = (network: DockerNetwork, engine: EngineNetworks): boolean =>

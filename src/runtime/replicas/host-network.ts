@@ -36,7 +36,7 @@ export const ensureHostNetwork = async (
   // Podman does not report the range.
   if (net && (IPRange || net.lower) === net.lower && network.Labels[LABEL.helper] !== undefined)
     return net
-  const hint = 'remove or rename it: docker network rm serfnode'
+  const hint = 'remove or rename it on that host: docker network rm serfnode'
   throw new HostNetworkError(
     'taken',
     `the Docker network ${REPLICA_NETWORK} was not created by Serfnode; ${hint}`,

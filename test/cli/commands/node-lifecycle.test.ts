@@ -229,7 +229,7 @@ describe('a node started by serfnode run', () => {
     assert.equal(view.children[0].state, 'stopped')
     const { code, stderr } = await serfnode(['members', ...nodeFlag])
     assert.equal(code, 1)
-    assert.match(stderr, /not running \(exited\)\nstart it: docker start sntest-cli-node-a/)
+    assert.match(stderr, /not running \(exited\)\nstart it .*: docker start sntest-cli-node-a/)
     await docker('start', name('a'))
   })
 

@@ -122,6 +122,9 @@ describe('the status of a node', () => {
   test('says how to start a stopped node', async () => {
     const { code, stderr } = await serfnode(['status', other])
     assert.equal(code, 1)
-    assert.match(stderr, new RegExp(`not running \\(exited\\)\nstart it: docker start ${other}`))
+    assert.match(
+      stderr,
+      new RegExp(`not running \\(exited\\)\nstart it on its machine: docker start ${other}`),
+    )
   })
 })

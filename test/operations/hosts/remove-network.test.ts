@@ -30,7 +30,7 @@ describe('a service network that the engine refuses to remove', () => {
   test('is reported as needing a restart of Docker if it is empty', async () => {
     assert.match(
       await printed(IN_USE, []),
-      /it is empty, .*restart of Docker, run: docker network rm/,
+      /it is empty, .*restart of Docker on its host, run: docker network rm/,
     )
   })
 

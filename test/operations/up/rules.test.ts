@@ -14,7 +14,16 @@ describe('up warns', () => {
   test('of a volume that keeps its old labels', async (t) => {
     const { up, docker } = await openShop(t)
     await docker.createVolume('shop_data')
-    assert.match(await up(...WITH_VOLUME), /volume shop_data keeps its old driver/)
+    assert.match(
+      await up(...WITH_VOLUME),
+      /volume shop_data keeps its old driver.* on h1 with: docker volume rm shop_data/,
+    )
+  })
+
+  test('of a standby copy that has no second host', async (t) => {
+    const { up } = await openShop(t)
+    const output = await up(WITH_VOLUME[0], 'volumes: { data: { x-serfnode: { standby: 5m } } }')
+    assert.match(output, /web gets no standby copy until there is a second host/)
   })
 
   test('of containers that run has left behind', async (t) => {
@@ -47,8 +56,30 @@ describe('up refuses, and stores nothing,', () => {
       '',
       '  api: { image: app, networks: [edge] }\nnetworks: { edge: { external: true } }',
     )
-    await refuses(shop, 'up', /there is no network edge/)
+    await refuses(shop, 'up', /there is no network edge\n.*create it on h1: docker network create/)
   })
+
+  test('a take-over of a project that Docker Compose does not have', async (t) => {
+    const shop = await openShop(t)
+    shop.define()
+    await refuses(shop, 'up --take-over', /nothing to take over/)
+  })
+
+  const ON_H2 = { host: 'h2', state: 'used', project: 'shop', service: 'web' }
+  for (const [other, volume, host] of [
+    ['a named volume', { ...ON_H2, name: 'shop_data', service: 'api' }, 'h2'],
+    ['an anonymous volume', { ...ON_H2, name: 'abc', number: 1 }, 'h2'],
+    ["another service's volume", { ...ON_H2, name: 'abc', number: 1, service: 'api' }, 'h1'],
+    ["another project's volume", { ...ON_H2, name: 'abc', number: 1, project: 'blog' }, 'h1'],
+    ['a volume that it does not mount', { ...ON_H2, name: 'shop_old' }, 'h1'],
+  ] as const)
+    test(`a missing external volume, which belongs on ${host} if h2 has ${other}`, async (t) => {
+      const shop = await openShop(t)
+      addHost(shop, { capabilities: capabilitiesOf('current') })
+      shop.placement['volumes'] = [volume]
+      shop.define('volumes: [data:/a, ext:/b]', 'volumes: { data: {}, ext: { external: true } }')
+      await refuses(shop, 'up', new RegExp(`create it on ${host}: docker volume create ext`))
+    })
 
   test('a service without the one whose volumes it shares', async (t) => {
     const shop = await openShop(t)

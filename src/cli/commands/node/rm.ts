@@ -8,7 +8,7 @@ type RmCommandOptions = { nodes: string[]; volumes?: boolean; force?: boolean }
 const describeHostState = (
   serfnode: string,
 ): string => `the services of this host keep running; to remove those of a project: ${serfnode} down; to remove all, with their networks: ${serfnode} leave
-the volume ${HOST_NODE} remembers them and the other hosts for the next up; to forget them, with the cluster's secret: docker volume rm ${HOST_NODE}`
+the volume ${HOST_NODE} remembers them and the other hosts for the next up; to forget them, with the cluster's secret, on that machine: docker volume rm ${HOST_NODE}`
 
 export const rm = defineCommand<RmCommandOptions>({
   summary: 'remove nodes with their children',

@@ -135,7 +135,7 @@ const reviveNode = async (
         [{ text: 'see why, on that machine', command: 'serfnode status', is_local: true }],
         [
           {
-            text: `to leave without it, which stops its services without a handover: docker rm --force ${Name.slice(1)}, then repeat this command`,
+            text: `to leave without it, which stops its services without a handover, run on that machine: docker rm --force ${Name.slice(1)}; then repeat this command`,
           },
         ],
       ],

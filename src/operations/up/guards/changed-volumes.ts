@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { DockerVolume } from '../../../drivers/docker/api/volumes.ts'
 import type { ComposeProject } from '../../../spec/compose/model.ts'
+import { type HostNames, nameHost } from '../checks.ts'
 import { type UpVerdict, warning } from '../plan/verdict.ts'
 
 type ExistingVolume = Pick<DockerVolume, 'Name' | 'Driver' | 'Options'> &
@@ -11,13 +12,15 @@ type ExistingVolume = Pick<DockerVolume, 'Name' | 'Driver' | 'Options'> &
 /** Checks this engine only. */
 export const warnOfChangedVolumes = ({
   narrowed,
+  cluster,
   volumes,
 }: {
   narrowed: ComposeProject
+  cluster: HostNames
   volumes: { local: readonly ExistingVolume[] }
 }): UpVerdict[] =>
   findChangedVolumes(narrowed, volumes.local).map((name) => {
-    const hint = `undo that change to keep its data; applying it means to take ${narrowed.name} down and delete that data with: docker volume rm ${name}`
+    const hint = `undo that change to keep its data; applying it means to take ${narrowed.name} down and delete that data on ${nameHost(cluster)} with: docker volume rm ${name}`
     return warning(`volume ${name} keeps its old driver, driver_opts and labels; ${hint}`)
   })
 

@@ -5,7 +5,7 @@ import type { DockerVolume } from '../../../drivers/docker/api/volumes.ts'
 import type { Docker } from '../../../drivers/docker/client.ts'
 import type { ComposeProject } from '../../../spec/compose/model.ts'
 import { findIf } from '../../../spec/compose/parse/context.ts'
-import { refuseMissingExternals } from '../checks.ts'
+import { nameHost, refuseMissingExternals } from '../checks.ts'
 import type { UpPreview } from '../observe/read-preview.ts'
 import type { ClusterRequest } from '../observe/request.ts'
 import { refuseFindings, type UpVerdict } from '../plan/verdict.ts'
@@ -43,14 +43,37 @@ export const refuseMissingVolumes = ({
   narrowed,
   cluster,
   volumes,
-}: VolumeRequest & { volumes: VolumeFacts }): UpVerdict[] =>
-  refuseMissingExternals(narrowed, 'volumes', [
+}: VolumeRequest & { volumes: VolumeFacts }): UpVerdict[] => {
+  const existing = [
     ...volumes.local.map(({ Name }) => ({ name: Name })),
     ...volumes.placed.filter(
       ({ hosts, hasGlobalUser }) =>
         !hasGlobalUser && hosts.length > 0 && !hosts.includes(cluster.self),
     ),
-  ])
+  ]
+  return refuseMissingExternals(narrowed, 'volumes', existing, (key) =>
+    nameHost(cluster, findHostOfOtherData(narrowed, key, cluster)),
+  )
+}
+
+/** Where the services that mount a volume have data already. On any other host, it would split their data. */
+const findHostOfOtherData = (
+  project: ComposeProject,
+  key: string,
+  { volumes = [] }: VolumeRequest['cluster'],
+): string | undefined => {
+  const users = Object.entries(project.services).filter(([, service]) =>
+    service.volumes?.some(({ source }) => source === key),
+  )
+  const mounted = users.flatMap(([, { volumes = [] }]) =>
+    volumes.map(({ source = '' }) => project.volumes?.[source]?.name),
+  )
+  return volumes.find(({ name, project: owner, service, number }) =>
+    number === undefined
+      ? mounted.includes(name)
+      : owner === project.name && users.some(([user]) => user === service),
+  )?.host
+}
 
 /**
  * Of several volumes with one name that the cluster has never used, `up` takes that of its own host.

@@ -21,7 +21,7 @@ import { formatProblem } from '../../../spec/yaml/config-error.ts'
 import type { PlacementView } from '../../../views/placement-view.ts'
 import { chooseBesideOldHosts, type SharedNetworkChoice } from '../../legacy/up/shared-network.ts'
 import { isComposeContainer } from '../../take-over/compose-containers.ts'
-import { refuseMissingExternals } from '../checks.ts'
+import { nameHost, refuseMissingExternals } from '../checks.ts'
 import type { ClusterRequest } from '../observe/request.ts'
 import { refuseFindings, type UpVerdict, warning } from '../plan/verdict.ts'
 import type { SpecConverter } from '../service-specs.ts'
@@ -48,7 +48,9 @@ export const observeNetworks = async (
 export const checkNetworks = (up: NetworkedUp): UpVerdict[] => {
   const { narrowed: project, cluster, networks } = up
   const { verdicts = [], convert } = networks.besideOldHosts ?? {}
-  if (convert) return [...verdicts, ...refuseMissingExternals(project, 'networks', networks.local)]
+  const refuseMissing = (known: readonly { name: string }[]): UpVerdict[] =>
+    refuseMissingExternals(project, 'networks', known, () => nameHost(cluster))
+  if (convert) return [...verdicts, ...refuseMissing(networks.local)]
   const existing = findExistingNetworks(up)
   const findings = [
     ...findNetworkWarnings(project, existing),
@@ -60,10 +62,7 @@ export const checkNetworks = (up: NetworkedUp): UpVerdict[] => {
   ]
   return [
     ...verdicts,
-    ...refuseMissingExternals(project, 'networks', [
-      ...networks.local,
-      ...(cluster.networks ?? []),
-    ]),
+    ...refuseMissing([...networks.local, ...(cluster.networks ?? [])]),
     ...refuseFindings(project, findScopeProblems(project, existing)),
     ...findings.map((found) => warning(formatProblem(locateFinding(found, project.source.locate)))),
   ]

@@ -32,7 +32,7 @@ const connect = async (
   }
   if (node) {
     throw new CommandError('no-node', 'a dry run needs the node of this host, which is stopped', {
-      hint: `start it: docker start ${node.Name.slice(1)}`,
+      hint: `start it on its machine: docker start ${node.Name.slice(1)}`,
     })
   }
   if (env['PEER'] || (await docker.listVolumes()).some(({ Name }) => Name === HOST_NODE)) {
