@@ -71,7 +71,8 @@ test('the search finds a command in a sentence, and none in a step', () => {
   assert.deepEqual(findCommands("{ text: 'if it is gone', command: 'serfnode host rm h1' }"), [])
 })
 
-const DOCKER_CHANGE = /\bdocker ((?!context)\S+ (create|rm|disconnect)|rm|stop|start|restart|unpause)\b/
+const DOCKER_CHANGE =
+  /\bdocker ((?!context)\S+ (create|rm|disconnect)|rm|stop|start|restart|unpause)\b/
 const MACHINE =
   /\b[oO]n (\$\{|(this|that|its|their|the) (host|machine|server)|one of)|\bthere[`',:]/
 
