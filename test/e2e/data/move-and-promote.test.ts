@@ -167,7 +167,7 @@ describe('two hosts with PostgreSQL under a writer', { skip: noLab() }, () => {
       'the move of shop_pg from h1 to h2 is done',
       "h1 has refused a user's request to move shop/folder: shop/folder writes to a mounted folder",
       'the move of shop_memory from h1 to h2 is given up: ',
-      "h2 has refused a user's request to import shop_files: the command ended before",
+      "h2 has refused a user's request to import shop_files: the command ended without",
       'the import of shop_files on h2 is done',
       "h1 has refused a user's request to promote its copy of shop_pg: h2 is not lost",
       'a user has begun the promotion of shop_pg from h2 to h1',
