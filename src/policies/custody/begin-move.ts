@@ -34,16 +34,13 @@ export const beginMove = (
   const reason =
     checkMovable(state, services) ?? obstacle ?? checkSource(view, volumeNames(volumes))
   if (reason) throw refusal(`move ${subject}`, reason)
-  const candidates = host === undefined ? [...state.hosts.keys()] : [resolveHostId(view, host)]
+  const named = host === undefined ? undefined : resolveHostId(view, host)
+  const candidates = named === undefined ? [...state.hosts.keys()] : [named]
   const { to, error } =
     services.length > 0
       ? chooseTarget(view, services, candidates)
       : chooseUnusedTarget(view, serviceKey, candidates)
-  if (to === undefined) {
-    const drained = candidates.find((id) => id !== view.self && isDrained(state, id))
-    const steps = drained === undefined ? [] : describeDrain(hostName(state, drained)).steps
-    throw refusal(`move ${subject}`, { text: error, steps })
-  }
+  if (to === undefined) throw refusal(`move ${subject}`, checkDrain(view, named) ?? error)
   const generation = currentGeneration(state, volumes) + 1
   const move: DataMove = {
     id: context.newId(),
@@ -63,6 +60,12 @@ export const beginMove = (
   }))
   return move
 }
+
+/** Ending the drain helps only on another host that works. */
+const checkDrain = (view: ClusterView, id: string | undefined): Obstacle | undefined =>
+  id !== undefined && id !== view.self && isWorking(view, id) && isDrained(view.state, id)
+    ? describeDrain(hostName(view.state, id))
+    : undefined
 
 const findMoveSubject = (view: ClusterView, serviceKey: string) => {
   const { self, state } = view

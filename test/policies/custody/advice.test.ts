@@ -52,13 +52,18 @@ test('the problem of a lost host has the steps of a copy that would not take ove
   assert.ok(problem.steps?.some(({ command }) => command === 'serfnode host undrain h2'))
 })
 
-test('a move to a drained host is refused with the step that ends the drain', async () => {
+test('a move to a drained host is refused with the step that ends the drain, unless it is away', async () => {
   const sim = await simulateCustody({ db: withStandby() })
   sim.on('h1', (table) => updateHostSpec(table, sim.host('h1').view!, 'h2', { drained: true }))
   await sim.run(10_000)
   assert.throws(
     () => sim.move('h1', 'h2'),
     (error) => /h2 is drained; to end that: serfnode host undrain h2$/.test(describeError(error)),
+  )
+  await lose(sim, 'h2')
+  assert.throws(
+    () => sim.move('h1', 'h2'),
+    (error) => /^cannot move shop\/db: h2 is unreachable$/.test(describeError(error)),
   )
 })
 
