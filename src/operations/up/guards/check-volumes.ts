@@ -62,9 +62,7 @@ const findHostOfOtherData = (
   key: string,
   { volumes = [] }: VolumeRequest['cluster'],
 ): string | undefined => {
-  const users = Object.entries(project.services).filter(([, service]) =>
-    service.volumes?.some(({ source }) => source === key),
-  )
+  const users = listUsers(project.services, key)
   const mounted = users.flatMap(([, { volumes = [] }]) =>
     volumes.map(({ source = '' }) => project.volumes?.[source]?.name),
   )
@@ -100,16 +98,20 @@ export const refuseDuplicateVolumes = ({
   return refuseFindings(narrowed, findings)
 }
 
+/** The services that mount the volume with that key, each with its name. */
+const listUsers = (services: ComposeProject['services'], key: string) =>
+  Object.entries(services).filter(([, { volumes }]) =>
+    volumes?.some(({ source }) => source === key),
+  )
+
 const isUsed = (volume: string, { volumes = [] }: VolumeRequest['cluster']): boolean =>
   volumes.some(({ name }) => name === volume)
 
 /** The volumes that decide where their services run. A global service has one on each host. */
 const listPlacedVolumes = ({ volumes = {}, services }: ComposeProject) =>
   Object.entries(volumes).flatMap(([key, { name }]) => {
-    const users = Object.values(services).filter((service) =>
-      service.volumes?.some(({ source }) => source === key),
-    )
-    const globals = users.filter(({ deploy }) => deploy?.mode === 'global')
+    const users = listUsers(services, key)
+    const globals = users.filter(([, { deploy }]) => deploy?.mode === 'global')
     const hasGlobalUser = globals.length > 0
     return hasGlobalUser && globals.length === users.length ? [] : { key, name, hasGlobalUser }
   })
