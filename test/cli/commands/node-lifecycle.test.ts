@@ -229,7 +229,8 @@ describe('a node started by serfnode run', () => {
     assert.equal(view.children[0].state, 'stopped')
     const { code, stderr } = await serfnode(['members', ...nodeFlag])
     assert.equal(code, 1)
-    assert.match(stderr, /not running \(exited\)\nstart it .*: docker start sntest-cli-node-a/)
+    const hint = 'start it on its machine: docker start sntest-cli-node-a'
+    assert.ok(stderr.includes(`not running (exited)\n${hint}`), stderr)
     await docker('start', name('a'))
   })
 
