@@ -1,0 +1,14 @@
+ARG BASE=debian:trixie-slim
+FROM ${BASE}
+RUN apt-get update \
+  && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
+    mariadb-server mariadb-backup galera-4 socat iproute2 tzdata \
+  && rm -rf /var/lib/apt/lists/* /var/lib/mysql \
+  && install -d -o mysql -g mysql /data /run/mysqld
+COPY server.cnf /etc/mysql/mariadb.conf.d/90-server.cnf
+COPY bin/ /usr/local/bin/
+COPY initdb/ /docker-entrypoint-initdb.d/
+# The modes of your checkout must not matter.
+RUN chmod -R a+rX /etc/mysql/mariadb.conf.d /docker-entrypoint-initdb.d && chmod 755 /usr/local/bin/*
+EXPOSE 3306
+ENTRYPOINT ["db-entrypoint"]

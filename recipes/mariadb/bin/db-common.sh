@@ -1,0 +1,50 @@
+# shellcheck shell=bash
+# What the scripts share.
+#
+# Each member publishes a report on port 8008, as the body of the answer to Serfnode's check:
+#
+#   NUMBER STATE ADDRESS CLUSTER POSITION MORE
+#
+#   empty    it has no data, and may have lost some
+#   copying  it has no data, because it began to copy a running database
+#   stopped  it has data, and no server. MORE lists the members of its last group, such as 1,2,3
+#   busy     its server starts, stops, catches up or has lost the majority
+#   ready    it counts for commits. After a start-here, MORE is the CLUSTER:POSITION of that start
+#   writer   it is ready, and the name db leads to it. Only this state answers with 200
+#   absent   stands for a member that does not answer
+
+log() { echo "db: $*" >&2; }
+fail() { log "$*"; exit 1; }
+
+# Serfnode rewrites the file when members are added. Without it, this is the only member.
+read_member_file() {
+  SERFNODE_MEMBER_NUMBER=1 SERFNODE_MEMBERS=db-1 SERFNODE_FOUNDING=true
+  # shellcheck source=/dev/null
+  if [ -e /etc/serfnode/member ]; then . /etc/serfnode/member; fi
+  me=$SERFNODE_MEMBER_NUMBER
+}
+
+# publish STATE [CLUSTER POSITION MORE]
+publish() {
+  local status='503 Service Unavailable' report="$me $1 ${address:--} ${2:--} ${3:--1} ${4:--}"
+  [ "$report" != "${published:-}" ] || return 0
+  [ "$1" != writer ] || status='200 OK'
+  printf 'HTTP/1.0 %s\r\nContent-Length: %s\r\n\r\n%s\n' "$status" $((${#report} + 1)) "$report" >/run/mysqld/report.new
+  mv /run/mysqld/report.new /run/mysqld/report
+  published=$report
+}
+
+# Prints the report of every member.
+read_reports() {
+  local name number format='[a-z]+ [-0-9.]+ [-0-9a-f]+ -?[0-9]+ [-0-9a-f:,]+'
+  for name in $SERFNODE_MEMBERS; do
+    number=${name##*-}
+    if [ "$number" = "$me" ]; then cat /run/mysqld/report; else timeout 2 socat -u "TCP4:$name:8008" - 2>/dev/null; fi |
+      grep -Ex "$number $format" || echo "$number absent - - -1 -" &
+  done | sort -n
+}
+
+# decide [REQUEST], with the reports as input
+decide() { db-decide "$me" "$SERFNODE_FOUNDING" "$@"; }
+
+sql() { mariadb --no-defaults --protocol=socket --user=mysql --batch --skip-column-names "$@"; }

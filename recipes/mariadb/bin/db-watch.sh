@@ -1,0 +1,91 @@
+# shellcheck shell=bash disable=SC2154 # db-member sets the variables.
+# The last part of db-member: publishes the state of the running server, until that ends.
+#
+# A member that has caught up adds a row to the replicated table serfnode.members. The writer is the
+# member of the current group with the oldest row. So all agree on it, and it changes only when it leaves.
+
+# Sets the array `row` to the answer. One connection stays open, which also works when apps use up the rest.
+ask() {
+  local _attempt
+  for _attempt in 1 2; do
+    if [ -z "${client_PID:-}" ]; then
+      coproc client { exec mariadb --no-defaults --protocol=socket --user=mysql --batch --skip-column-names --unbuffered 2>/dev/null; }
+    fi
+    { echo "$1;" >&"${client[1]:-}" && read -r -t 10 -a row <&"${client[0]:-}"; } 2>/dev/null && return
+    [ -z "${client_PID:-}" ] || { kill -9 "$client_PID" && wait "$client_PID"; } 2>/dev/null
+  done
+  return 1
+}
+
+# A change that fails is tried again in the next round.
+change() { timeout 5 mariadb --no-defaults --protocol=socket --user=mysql -e "$1" 9>&-; }
+
+observe() {
+  local node cluster status position step copies departed role=ready
+  [ -S /run/mysqld/mysqld.sock ] || return 1
+  ask "SELECT GROUP_CONCAT(IF(variable_value = '', '-', LOWER(variable_value)) ORDER BY variable_name SEPARATOR ' ')
+    FROM information_schema.global_status WHERE variable_name IN ('wsrep_cluster_state_uuid',
+    'wsrep_cluster_status', 'wsrep_gcomm_uuid', 'wsrep_last_committed', 'wsrep_local_state')" || return 1
+  read -r cluster status node position step <<<"${row[*]}"
+  if [ "$status" != primary ]; then
+    : "${minority_since:=$SECONDS}"
+    return 1
+  fi
+  minority_since=
+  # Step 4 is "synced". A member that gives another a copy is in step 2 or 3, and still counts.
+  ((step >= 2)) || return 1
+
+  row=(- -)
+  ask "SELECT IFNULL(GROUP_CONCAT(node_uuid ORDER BY id), '-'), IFNULL(MIN(IF(node_uuid IS NULL, id, NULL)), '-')
+    FROM serfnode.members LEFT JOIN mysql.wsrep_cluster_members ON node_uuid = BINARY node"
+  copies=${row[0]:--} departed=${row[1]:--}
+  if [[ $copies != *"$node"* ]]; then
+    ((step == 4)) || return 1
+    sync -f /data && rm -f /data/copying && sync -f /data || return 1
+    [ "$copies" != - ] || change "CREATE DATABASE IF NOT EXISTS serfnode;
+      CREATE TABLE IF NOT EXISTS serfnode.members (id SERIAL PRIMARY KEY, node CHAR(36) NOT NULL UNIQUE)"
+    change "INSERT IGNORE INTO serfnode.members (node) VALUES ('$node')"
+    return 1
+  fi
+
+  read_member_file
+  if [[ $copies = *,* ]]; then
+    [ ! -e /data/alone ] || { rm /data/alone && sync -f /data; }
+  elif [[ $SERFNODE_MEMBERS != *' '* ]]; then
+    : >>/data/alone
+  fi
+  if [[ $copies = "$node"* ]]; then
+    [[ $copies != *,* && ! -e /data/alone ]] || role=writer
+    # A member that returns begins as the youngest.
+    [ "$departed" = - ] || change "DELETE FROM serfnode.members WHERE id = $departed"
+    [[ $role = writer || $was = ready ]] || log "takes no writes until a second member has joined"
+  fi
+  [ "$role" = "$was" ] || log "is now: $role"
+  was=$role
+  publish "$role" "$cluster" "$position" "$origin"
+}
+
+# stop_server EXIT_CODE
+stop_server() {
+  trap '' TERM INT
+  publish busy
+  kill "$server"
+  wait "$server"
+  exit "$1"
+}
+
+set +e
+trap 'stop_server 0' TERM INT
+trap : PIPE
+origin=$(cat /data/origin 2>/dev/null) was='' minority_since=''
+while kill -0 "$server" 2>/dev/null; do
+  observe || { publish busy; was=; }
+  # Members that restart do not join a minority. This one restarts too, so that all can compare their data.
+  if [[ -n $minority_since && $((SECONDS - minority_since)) -ge 15 ]]; then
+    log "has lost the majority of the members, and restarts"
+    stop_server 1
+  fi
+  sleep 0.5
+done
+publish busy
+fail "the server has ended. Its reason is in the lines above."
