@@ -2,6 +2,8 @@
 services:
   db:
     build: .
+    # Every `up` builds, so it deploys your edits in this folder.
+    pull_policy: build
     scale: 3
     init: true
     restart: always

@@ -8,6 +8,7 @@
 #   empty    it has no data, and may have lost some
 #   copying  it has no data, because it began to copy a running database
 #   stopped  it has data, and no server. MORE lists the members of its last group, such as 1,2,3
+#   damaged  it has data that its server cannot read
 #   busy     its server starts, stops, catches up or has lost the majority
 #   ready    it counts for commits. After a start-here, MORE is the CLUSTER:POSITION of that start
 #   writer   it is ready, and the name db leads to it. Only this state answers with 200

@@ -22,6 +22,9 @@ change() { timeout 5 mariadb --no-defaults --protocol=socket --user=mysql -e "$1
 
 observe() {
   local node cluster status position step copies departed role=ready
+  if [[ -e /data/incomplete && -e /data/db/sst_in_progress && ! -e /data/copying ]]; then
+    touch /data/copying && sync -f /data
+  fi
   [ -S /run/mysqld/mysqld.sock ] || return 1
   ask "SELECT GROUP_CONCAT(IF(variable_value = '', '-', LOWER(variable_value)) ORDER BY variable_name SEPARATOR ' ')
     FROM information_schema.global_status WHERE variable_name IN ('wsrep_cluster_state_uuid',
@@ -41,7 +44,7 @@ observe() {
   copies=${row[0]:--} departed=${row[1]:--}
   if [[ $copies != *"$node"* ]]; then
     ((step == 4)) || return 1
-    sync -f /data && rm -f /data/copying && sync -f /data || return 1
+    sync -f /data && rm -f /data/incomplete /data/copying && sync -f /data || return 1
     [ "$copies" != - ] || change "CREATE DATABASE IF NOT EXISTS serfnode;
       CREATE TABLE IF NOT EXISTS serfnode.members (id SERIAL PRIMARY KEY, node CHAR(36) NOT NULL UNIQUE)"
     change "INSERT IGNORE INTO serfnode.members (node) VALUES ('$node')"
