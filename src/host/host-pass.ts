@@ -71,7 +71,11 @@ export const createHostPass = (state: HostState, parts: HostPassParts) => {
         ports: { ...legacyPorts, ...network.ports.facts() },
         network: network.facts(health.replicas),
       },
-      local: { ...local, reports: health.reports && toSharedReports(health.reports) },
+      local: {
+        ...local,
+        manualStops: state.manualStops,
+        reports: health.reports && toSharedReports(health.reports),
+      },
       members: observeMembers(members, probes),
       now: clock.now(),
       clock: clock.wall(),

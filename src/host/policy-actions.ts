@@ -39,7 +39,8 @@ export const createPolicyActions = ({
     load: async () => (await (await policies()).autoscaling()).readLocal(),
     ingressKeys: async () => (await policies()).describeKeys(await syncedView()),
     custody: {
-      move: ({ service, host }) => editCustody(({ move }, view) => move(view, service, host)),
+      move: ({ service, host, allow_outage }) =>
+        editCustody(({ move }, view) => move(view, service, host, allow_outage)),
       cancel: ({ id }) => editCustody(({ cancel }) => cancel(id)),
       copy: async ({ id, force }) => (await custodian()).copy(await syncedView(), id, force),
       promote: async ({ dry_run, ...request }) =>

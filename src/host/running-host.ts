@@ -27,5 +27,7 @@ export type RunningHost = {
   /** Call it before these networks get their subnets. */
   refreshRoutes(networks: readonly NetworkDefinition[]): Promise<void>
   requestReplica: ReplicaRequestHandler
+  /** Runs `stop` once the other members of that replica's service have agreed to stay. */
+  stopMember(key: string, stop: () => Promise<void>): Promise<void>
   reserveOneOff: HostOneOffs['reserve']
 }

@@ -15,6 +15,8 @@ import {
 import { checkConstraints } from './filters.ts'
 import { canRunStable, findStableService } from './held-update.ts'
 import { type LocalRuns, toJobAssignment } from './jobs/job-assignment.ts'
+import { withMember } from './members/member-assignment.ts'
+import { findPrimary } from './members/primary.ts'
 import { findSharedHookRoles } from './pre-start.ts'
 import {
   type Claimant,
@@ -42,7 +44,7 @@ export const localAssignments = (view: ClusterView, local: LocalRuns): HostAssig
     const services = projects.get(project)?.services
     const slots = slotsByService.get(serviceKey) ?? []
     if (!services) continue
-    const assignment = toAssignment(serviceKey, service, slots, context)
+    const assignment = withMember(toAssignment(serviceKey, service, slots, context), slots, view)
     assignment.spec = withPathsOfHost(assignment.spec, view.self)
     services[name] = {
       ...withRequiredVolumes(withDataHolds(assignment, serviceKey, slots, view), serviceKey, view),
@@ -84,12 +86,16 @@ const toAssignment = (
     if (blockers) waitingFor[slot.number] = blockers
   }
   const numbers = Object.keys(waitingFor).map(Number)
-  const updateUpTo = numbers.length > 0 ? findRolloutTurn(slots, view) : undefined
+  const primary = findPrimary(slots, view.liveness)
+  const others = slots.filter((slot) => slot !== primary)
+  const updateUpTo = numbers.length > 0 ? findRolloutTurn(others, view) : undefined
   return {
     spec,
     numbers,
     waitingFor,
     ...(updateUpTo !== undefined && { updateUpTo }),
+    // The primary comes last, so that the role moves only once.
+    ...(updateUpTo !== undefined && primary && { keeps: [primary.number] }),
     ...hooks,
     prefetchesImage: slots.length > 0 && mayFailOverHere(service, view),
   }

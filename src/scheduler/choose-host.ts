@@ -57,9 +57,12 @@ export const placeReplicas = (state: ClusterState, liveness: LivenessMap): Slot[
   const context = { state, liveness, slots, loads, hasQuorum: quorumMargin(liveness) > 0 }
   for (const slot of slots) if (slot.target) loads.add(slot.target.host, slot)
   const groups = listGroupSlots(slots)
-  const singles = slots.filter(
-    (slot) => (!slot.group || slot.globalHost) && needsHost(slot, liveness),
-  )
+  // An empty member must not take the host that has the data of another.
+  const isEmptyMember = (slot: Slot): number =>
+    Number(slot.service.spec.members !== undefined && locateData(slot, context).length === 0)
+  const singles = slots
+    .filter((slot) => (!slot.group || slot.globalHost) && needsHost(slot, liveness))
+    .sort((a, b) => isEmptyMember(a) - isEmptyMember(b))
   for (const members of [...groups, ...singles.map((slot) => [slot])].sort(mostConstrainedFirst)) {
     if (groups.includes(members)) placeGroup(members, context, (unit) => chooseHost(unit, context))
     else for (const slot of members) placeSingle(slot, context)

@@ -29,6 +29,8 @@ export type LocalReplicas = {
   volumes: LocalVolumes
   /** Absent until the reconciler has observed the containers. */
   reports?: ReadonlyMap<string, ReplicaReport> | undefined
+  /** The members that a user wants to stop or restart. */
+  manualStops?: ReadonlySet<string> | undefined
 }
 
 type ClaimEnvironment = {

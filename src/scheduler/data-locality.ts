@@ -3,6 +3,7 @@
 
 import type { Advice } from '../lib/steps.ts'
 import { shellQuote } from '../lib/strings.ts'
+import { replicaVolumes } from '../spec/service/members.ts'
 import { hostBoundResources } from '../spec/service/service-spec.ts'
 import { findHolder, listHolders } from './custody/handovers.ts'
 import { checkConstraints } from './filters.ts'
@@ -27,7 +28,8 @@ const bindMountKey = (replicaKey: string): string => `${replicaKey}/folder`
 
 /** For each existing part of a replica's data, the hosts that have it. */
 export const locateData = (slot: Slot, view: LocalityView): string[][] => {
-  const { volumes, has_data, has_folder } = slot.service.spec.placement
+  const { has_data, has_folder } = slot.service.spec.placement
+  const volumes = replicaVolumes(slot.service.spec, slot.number)
   if (!has_data || slot.globalHost !== undefined) return []
   // What a host knows of the replica from before a handover is out of date.
   const holders = listHolders(view.state, slot)
@@ -54,8 +56,8 @@ export const locateData = (slot: Slot, view: LocalityView): string[][] => {
 export const locateVolume = (volume: string, { state, slots }: LocalityView): string[] => {
   const holder = findHolder(state, volume)
   if (holder !== undefined) return [holder]
-  const users = slots.flatMap(({ service, globalHost, owner, target }) =>
-    !globalHost && service.spec.placement.volumes.includes(volume)
+  const users = slots.flatMap(({ service, number, globalHost, owner, target }) =>
+    !globalHost && replicaVolumes(service.spec, number).includes(volume)
       ? (owner?.host ?? target?.host ?? [])
       : [],
   )
@@ -96,8 +98,9 @@ export const recordDataUse = (
   state: ClusterState,
   clock: number,
 ): HostRecord['dataUsedAt'] => {
-  const dataKeys = activated.flatMap(({ key, service }) => {
-    const { has_data, has_folder, volumes } = service.spec.placement
+  const dataKeys = activated.flatMap(({ key, number, service }) => {
+    const { has_data, has_folder } = service.spec.placement
+    const volumes = replicaVolumes(service.spec, number)
     return has_data ? [key, ...volumes, ...(has_folder ? [bindMountKey(key)] : [])] : []
   })
   const nextTime = (dataKey: string): number =>

@@ -7,6 +7,7 @@ import { isFinalState } from '../spec/task/status.ts'
 import { findObstacle, type Obstacle } from './dependency-obstacles.ts'
 import { isDegraded } from './health/host-health.ts'
 import { isDown, type LivenessMap } from './liveness.ts'
+import { hasEnoughMembers } from './members/ready-members.ts'
 import {
   currentReport,
   groupByService,
@@ -77,7 +78,7 @@ export const createDependencyChecker = (view: ClusterView): DependencyChecker =>
       return { ...need, obstacle: exists ? 'scaled-to-zero' : 'absent' }
     }
     const missing = slots.filter((slot) => !isMetFor(dependent, slot, need, liveness))
-    if (missing.length === 0) return need
+    if (missing.length === 0 || hasEnoughMembers(slots, view)) return need
     const isProven = hasRunBefore(dependent, slotsByService.get(serviceKey) ?? [])
     const blocks = isProven ? findBlockedReplicas(need, slots, view) : 'all'
     const isOptional = need.required === false

@@ -4,6 +4,8 @@
 import type { Table } from '../cluster/store/table.ts'
 import { SerfnodeError } from '../lib/errors.ts'
 import { splitServiceKey, toServiceKey } from '../lib/replica-key.ts'
+import type { Advice } from '../lib/steps.ts'
+import { withoutOutage } from '../spec/service/members.ts'
 import { clampReplicas } from '../spec/service/policies.ts'
 import {
   findScalingObstacle,
@@ -20,6 +22,7 @@ import { recordProtection } from './custody/protection.ts'
 import { checkDataLoss } from './data-locality.ts'
 import { isServingFirstVersion } from './held-update.ts'
 import { bindRuns } from './jobs/bind-runs.ts'
+import { checkMemberUpdate, checkShrinking, fitMembers } from './members/member-edits.ts'
 import { checkPaths, findPathHome } from './mounted-paths.ts'
 import { withPendingRestarts } from './pending-restarts.ts'
 import { findPortConflict } from './port-conflicts.ts'
@@ -95,13 +98,16 @@ export const planProject = (
 
 export const scaleServices = (
   table: Table,
-  { self, state }: ClusterView,
+  view: ClusterView,
   project: string,
   replicas: Readonly<Record<string, number>>,
 ): void => {
+  const { self, state } = view
   const edits = Object.entries(replicas).map(([name, count]): ServiceEdit => {
     const serviceKey = toServiceKey(project, name)
-    return [serviceKey, withReplicaCount(serviceKey, count, state)]
+    const service = withReplicaCount(serviceKey, count, state)
+    refuse(checkShrinking(serviceKey, service.spec, view))
+    return [serviceKey, service]
   })
   writeEdits(table, self, withNetworks(edits, state, { clock: table.now() }))
 }
@@ -158,7 +164,8 @@ export const planUpdate = (
       steps: obstacle.steps,
     })
   const current = view.state.services.get(serviceKey)
-  if (!current || current.deleting) return { spec: requested, home: origin }
+  if (!current || current.deleting)
+    return { spec: withFittingMembers(serviceKey, requested, view), home: origin }
 
   // `serfnode scale` stays in effect until the count in the Compose file changes.
   const keepsScale =
@@ -171,21 +178,34 @@ export const planUpdate = (
     ? clampReplicas(current.spec.replicas, requested.autoscale)
     : (keepsScale ? current.spec : requested).replicas
   const next = {
-    spec: { ...requested, replicas },
+    spec: withFittingMembers(serviceKey, { ...requested, replicas }, view),
     home: chooseHome(serviceKey, current, requested, origin, view.state),
     ...(keepsScale && { fileReplicas: requested.replicas }),
     ...(keepsVersions && current.lastStable && { lastStable: current.lastStable }),
   }
-  const dataLoss = checkDataLoss(serviceKey, next, view)
-  if (dataLoss) throw new SchedulerError('conflict', dataLoss.text, { steps: dataLoss.steps })
+  refuse(checkDataLoss(serviceKey, next, view))
 
   // An update during a rollout falls back to the version that was stable before both.
   const isStable = current.converged || isServingFirstVersion(serviceKey, next.spec, view)
-  const { replaces_at_once: _, ...stable } = current.spec
+  const { replaces_at_once: _, ...stable } = withoutOutage(current.spec)
   const rollbackTarget = isStable ? stable : current.rollbackTarget
   if (!rollbackTarget || !keepsVersions) return next
   if (rollbackTarget.version === next.spec.version) return { ...next, converged: true }
   return { ...next, rollbackTarget, rollbackHome: current.rollbackHome ?? current.home }
+}
+
+const withFittingMembers = (
+  serviceKey: string,
+  requested: ServiceSpec,
+  view: ClusterView,
+): ServiceSpec => {
+  const spec = { ...requested, replicas: fitMembers(serviceKey, requested, view) }
+  refuse(checkMemberUpdate(serviceKey, spec, view))
+  return spec
+}
+
+const refuse = (obstacle: Advice | undefined): void => {
+  if (obstacle) throw new SchedulerError('conflict', obstacle.text, { steps: obstacle.steps })
 }
 
 /** Paths are specific to a host: with another host's paths a service would start on empty directories. */
@@ -238,6 +258,6 @@ export const withReplicaCount = (
     throw new SchedulerError('conflict', message)
   }
   // The timeout of an earlier `up` is not for the replicas that this removes.
-  const { replace_timeout: _, ...scaled } = { ...spec, replicas }
+  const { replace_timeout: _, ...scaled } = { ...withoutOutage(spec), replicas }
   return { ...service, spec: scaled, fileReplicas: fileReplicas ?? spec.replicas }
 }

@@ -126,7 +126,9 @@ const CONSTRAINT_FILTERS = [
 
 const maxReplicasFilter: Filter<CapacityInput> = ({ serviceKey, service, load }) =>
   (load.byService.get(serviceKey) ?? 0) >= maxReplicasPerHost(service.spec)
-    ? 'has reached max_replicas_per_node'
+    ? service.spec.members
+      ? 'has another member'
+      : 'has reached max_replicas_per_node'
     : undefined
 
 const memoryFilter: Filter<CapacityInput> = ({ service, host, load }) => {

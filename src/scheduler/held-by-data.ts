@@ -1,5 +1,7 @@
 // A replica with data stays on its host even when that host no longer fits it. Users are told.
+
 import { checkGroupConstraints, isHeldByData } from './groups/namespace-groups.ts'
+import { isDrainedOff, isStoppingForDrain } from './members/ready-members.ts'
 import type { Slot } from './slots.ts'
 import { type ClusterState, hostName } from './state.ts'
 
@@ -9,6 +11,12 @@ export const explainHeldByData = (slot: Slot, state: ClusterState): string | und
   if (!owner || run || !isHeldByData(slot)) return undefined
   const unfit = checkGroupConstraints(slot, owner.host, state)
   if (unfit === undefined) return undefined
+  if (isDrainedOff(slot, state)) {
+    const host = hostName(state, owner.host)
+    return isStoppingForDrain(slot, state)
+      ? `stops as soon as the other members can spare it, because ${host} is drained`
+      : `is stopped while ${host} is drained`
+  }
   const data = service.spec.placement.has_data
     ? 'its data'
     : 'the data of a service that it shares namespaces with'

@@ -1,18 +1,22 @@
 // A user's edits of a host: drain, undrain, label, leave and forget.
+
 import * as v from 'valibot'
 import type { Table } from '../cluster/store/table.ts'
 import { dictionary, nonArrayObject } from '../lib/json-schemas.ts'
+import { shellQuote } from '../lib/strings.ts'
 import { outlivesHost } from './custody/orphaned-volumes.ts'
 import { describeAbsence, hasAnnouncedLeave } from './departed-hosts.ts'
 import { SchedulerError } from './desired-state.ts'
 import { canShutOut } from './legacy/agreed-rules.ts'
 import { isDown } from './liveness.ts'
+import { checkSpareHost } from './members/member-edits.ts'
 import { putRecord } from './records/define-record.ts'
 import { hostCodec, hostSpecCodec, volumeCodec } from './records/kinds.ts'
 import type { ClusterView } from './view.ts'
 
 const HostUpdateSchema = nonArrayObject({
   drained: v.optional(v.boolean()),
+  allow_outage: v.optional(v.boolean()),
   forget: v.optional(v.boolean()),
   leaving: v.optional(v.boolean()),
   /** An empty string removes the label. */
@@ -49,7 +53,9 @@ export const updateHostSpec = (
   if (update.leaving && id !== view.self) {
     throw new SchedulerError('conflict', `only ${nameOrId} itself can say that it leaves`)
   }
-  const { leavingMember: earlier, ...current } = view.state.hostSpecs.get(id) ?? {}
+  const shortage = update.drained && !update.allow_outage && checkSpareHost(id, view)
+  if (shortage) throw cannotSpare(nameOrId, shortage)
+  const { leavingMember: earlier, allowsOutage, ...current } = view.state.hostSpecs.get(id) ?? {}
   const labels = Object.entries({ ...current.labels, ...update.labels })
   // A host that is undrained stays.
   const isLeaving = update.leaving ?? (earlier !== undefined && update.drained !== false)
@@ -57,10 +63,25 @@ export const updateHostSpec = (
   putRecord(table, hostSpecCodec, id, {
     ...current,
     ...(isLeaving && leavingMember !== undefined && { leavingMember }),
+    ...((update.drained === undefined ? allowsOutage : update.drained && update.allow_outage) && {
+      allowsOutage: true,
+    }),
     isDrained: isLeaving || (update.drained ?? current.isDrained ?? false),
     labels: Object.fromEntries(labels.filter(([, value]) => value !== '')),
   })
 }
+
+const cannotSpare = (name: string, shortage: string): SchedulerError =>
+  new SchedulerError('conflict', `${name} cannot be drained: ${shortage}`, {
+    steps: [
+      { text: 'wait until all members are ready; see', command: 'serfnode ps' },
+      {
+        text: 'or',
+        command: `serfnode host drain ${shellQuote(name)} --allow-outage`,
+        warning: 'takes that service offline',
+      },
+    ],
+  })
 
 const giveUpVolumes = (table: Table, { state }: ClusterView, id: string): void => {
   for (const [key, volume] of state.volumes) {

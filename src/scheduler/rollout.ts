@@ -8,6 +8,7 @@ import { withoutRollbackTarget } from './automatic-rollback.ts'
 import { withStandbyOf } from './custody/protection.ts'
 import { findGroupProgress } from './groups/group-rollout.ts'
 import { hasFailed } from './jobs/run-status.ts'
+import { withoutSparedMembers } from './members/ready-members.ts'
 import {
   currentFailure,
   groupByService,
@@ -45,12 +46,13 @@ export const advanceRollouts = (view: ClusterView): ServiceAmendment[] => {
     if (service.spec.no_start && slots.every(isCreated)) {
       return { serviceKey, record: completeCreation(service), weight: 1 }
     }
-    if (service.isReverting && slots.every(isUpToDate)) {
+    const isComplete = withoutSparedMembers(slots, view).every(isUpToDate)
+    if (service.isReverting && isComplete) {
       return { serviceKey, record: { ...service, isReverting: false }, weight: 1 }
     }
     if (service.converged || isJob(service.spec)) return []
     const group = findGroupProgress(serviceKey, service, { view, slotsByService, findFailure })
-    if (hasConverged(service, slots) && !group.failure) {
+    if (isComplete && hasShownToWork(service, slots) && !group.failure) {
       return group.isPending ? [] : { serviceKey, record: completeRollout(service), weight: 1 }
     }
     const failure = findFailure({ serviceKey, service }, slots) ?? group.failure
@@ -79,8 +81,8 @@ const completeCreation = (service: ServiceRecord): ServiceRecord => {
 }
 
 /** A first version that has no replicas has not shown that it works. */
-const hasConverged = ({ rollbackTarget }: ServiceRecord, slots: readonly Slot[]): boolean =>
-  slots.every(isUpToDate) && (slots.length > 0 || rollbackTarget !== undefined)
+const hasShownToWork = ({ rollbackTarget }: ServiceRecord, slots: readonly Slot[]): boolean =>
+  slots.length > 0 || rollbackTarget !== undefined
 
 /** A new version must not start on the success of the old version of its migration. */
 const findFailedJob = (

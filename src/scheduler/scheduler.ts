@@ -3,6 +3,7 @@
 // claims (`claims.ts`), its runs of jobs (`jobs/run-log.ts`), all rollouts (`rollout.ts`), their
 // history (`releases/`) and the addresses (`addresses/`). Its only side effect is writing to the
 // table.
+
 import { isDeepStrictEqual } from 'node:util'
 import type { Table } from '../cluster/store/table.ts'
 import { projectOfKey } from '../lib/replica-key.ts'
@@ -25,6 +26,8 @@ import { withRunOutcomes } from './jobs/run-reports.ts'
 import { markEarlierCluster } from './legacy/earlier-cluster.ts'
 import { createLivenessTracker, type ObservedMember } from './liveness.ts'
 import { findLostEdits } from './lost-edits.ts'
+import { withStopRequests } from './members/planned-stops.ts'
+import { withPrimaryTimes } from './members/primary.ts'
 import { putRecord } from './records/define-record.ts'
 import { hostCodec, noticeCodec, runLogCodec, serviceCodec, volumeCodec } from './records/kinds.ts'
 import { dropObsoleteRunLogs } from './records/retention.ts'
@@ -120,9 +123,9 @@ export const createScheduler = ({ self, table, hasPeer }: SchedulerOptions) => {
 
   /** Returns whether a claim changed. */
   const updateClaims = (view: ClusterView, current: Claims, input: SchedulerInput): boolean => {
-    const { facts, now, clock } = input
+    const { facts, local, now, clock } = input
     settleTimers.keepPending(current)
-    const next = advanceClaims(view, {
+    const advanced = advanceClaims(view, {
       clock,
       hasSettled: (key) => settleTimers.hasElapsed(key, now),
       onDuplicate: ({ serviceKey }, otherHostId) => {
@@ -131,6 +134,8 @@ export const createScheduler = ({ self, table, hasPeer }: SchedulerOptions) => {
         publishNotice(`twice/${serviceKey}`, text, clock)
       },
     })
+    const timed = withPrimaryTimes(advanced, view, clock)
+    const next = withStopRequests(timed, view, local.manualStops, clock)
     const activated = view.slots.filter(
       ({ key }) => current[key]?.phase === 'pending' && next[key]?.phase === 'active',
     )

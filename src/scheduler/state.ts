@@ -135,6 +135,12 @@ export type Claim = {
   /** The `serviceRevision` that the host saw last. */
   revision: number
   report?: ReplicaReport
+  /** For a ready member: since when it asks to stop, raised above the requests that its host knew. */
+  stopRequest?: number
+  /** The requests of other members for which it stays, each as `NUMBER@TIME`. */
+  staysFor?: readonly string[]
+  /** Since when it passes the check of `primary`, raised above the times of the other replicas. */
+  primarySince?: number
 }
 
 /** By replica key, `PROJECT/SERVICE/NUMBER`. */
@@ -208,6 +214,8 @@ export type VolumeRecord = {
   state: 'used' | 'unused' | 'lost' | 'restored'
   /** With `restored`: its standby copy may be newer, so only `volume accept` ends the wait. */
   isRewound?: boolean | undefined
+  /** For a member's volume: its service has been ready. */
+  isFounded?: boolean | undefined
   /** The key of the service that mounted it first. */
   service: string
   /** `number` is that of its replica. */
@@ -219,6 +227,8 @@ export const volumeKey = (hostId: string, name: string): string => `${hostId}/${
 /** `order/ID`: what users have set for a host. */
 export type HostSpec = {
   isDrained?: boolean
+  /** The drain stops its members even if their services need them. */
+  allowsOutage?: boolean
   labels?: Readonly<Record<string, string>>
   /** Set by `serfnode leave`: the host's node, which is about to go. Its replicas have migrated. */
   leavingMember?: string

@@ -74,6 +74,9 @@ const StoredClaimSchema = v.object({
   born: FiniteNumberSchema,
   why: v.string(),
   wish: FiniteNumberSchema,
+  stopRequest: v.optional(FiniteNumberSchema),
+  staysFor: v.optional(StringListSchema),
+  primarySince: v.optional(FiniteNumberSchema),
   copy: v.optional(
     v.object({
       version: v.string(),
@@ -115,6 +118,7 @@ export const StoredHostSchema = v.object({
 
 export const StoredHostSpecSchema = nonArrayObject({
   isDrained: v.optional(v.boolean()),
+  allowsOutage: v.optional(v.boolean()),
   leavingMember: v.optional(v.string()),
   labels: v.optional(dictionary(v.string())),
   removed: v.optional(v.object({ member: v.string(), at: FiniteNumberSchema })),
@@ -125,6 +129,7 @@ export const StoredVolumeSchema = v.object({
   name: v.string(),
   state: v.picklist(['used', 'unused', 'lost', 'restored']),
   isRewound: v.optional(v.boolean()),
+  isFounded: v.optional(v.boolean()),
   service: v.string(),
   anonymous: v.optional(
     v.object({ number: IntegerSchema, target: v.string(), byImage: v.boolean() }),

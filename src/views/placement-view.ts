@@ -16,11 +16,12 @@ import { isRemovedHost, REMOVED_HOST_MESSAGE } from '../scheduler/host-removal.t
 import type { RunStatus } from '../scheduler/jobs/run-status.ts'
 import { isDown } from '../scheduler/liveness.ts'
 import type { Slot } from '../scheduler/slots.ts'
-import type { ClusterState, HostRecord } from '../scheduler/state.ts'
+import type { HostRecord } from '../scheduler/state.ts'
 import { type ClusterView, isWorking } from '../scheduler/view.ts'
 import { HOST_BINDING_OPTION } from '../spec/service/host-ports.ts'
 import { advertisedCapabilities, VERSION_LABEL } from '../spec/versions/capabilities.ts'
 import { toCustodyView } from './custody-view.ts'
+import { toMemberFields } from './member-view.ts'
 import { toAutoscalerViews, toJobViews } from './policy-views.ts'
 import { type DetailsContext, toReplicaDetails } from './replica-details.ts'
 import { deriveReplicaState } from './replica-state.ts'
@@ -135,7 +136,7 @@ const toReplicaView = (slot: Slot, context: DetailsContext): ReplicaView => {
   const { serviceKey, number, globalHost, owner, target, claimants, run } = slot
   const [project, service] = splitServiceKey(serviceKey)
   const { report, isReady = false } = target ? {} : deriveReplicaState(slot, liveness)
-  const unfit = findUnfitHosts(slot, state)
+  const unfit = findUnfitHosts(slot, context.view)
   const stuck = slot.blocked ?? explainHeldByData(slot, state)
   const isMigration =
     claimants.filter(({ host }) => isWorking({ state, liveness }, host)).length > 1
@@ -153,6 +154,7 @@ const toReplicaView = (slot: Slot, context: DetailsContext): ReplicaView => {
     ...(slot.steps && { steps: slot.steps }),
     ...(report && { status: report.status }),
     ...(run && { run: toRunView(run) }),
+    ...toMemberFields(slot, context.view),
     ...toReplicaDetails(slot, report, context),
   }
 }
@@ -174,8 +176,11 @@ const describeLocation = ({
   return { host: owner.host, why: reason, since: new Date(claimedAt).toJSON() }
 }
 
-const findUnfitHosts = (slot: Slot, state: ClusterState): Record<string, string> => {
+const findUnfitHosts = (slot: Slot, { state, slots }: ClusterView): Record<string, string> => {
   const unfit: Record<string, string> = {}
+  for (const { serviceKey, number, owner } of slot.service.spec.members ? slots : [])
+    if (owner && serviceKey === slot.serviceKey && number !== slot.number)
+      unfit[owner.host] = 'has another member'
   for (const id of state.hosts.keys()) {
     const reason = checkGroupConstraints(slot, id, state) ?? checkRejection(slot, id, state)
     if (reason !== undefined) unfit[id] = reason

@@ -13,6 +13,7 @@ import { boundHostPorts, canPublish, formatHostPort } from '../spec/service/host
 import { copiesUsedOn } from '../spec/service/mounted-paths.ts'
 import type { ServiceSpec } from '../spec/service/service-spec.ts'
 import { guessServingVersion } from './legacy/unreported-predecessor.ts'
+import { listAwaitedMembers } from './member-view.ts'
 import { referToRelease } from './release-reference.ts'
 import type { ReplicaSchema } from './schema/placement.ts'
 import type { ServiceView } from './service-view.ts'
@@ -96,7 +97,10 @@ const toPendingView = (
   slot: Slot,
   { view, dependencies }: DetailsContext,
 ): NonNullable<ReplicaDetails['pending']> => {
-  const unmet = dependencies.unmet(slot).map(formatDependency)
+  const unmet = [
+    ...dependencies.unmet(slot).map(formatDependency),
+    ...listAwaitedMembers(slot, view),
+  ]
   return {
     ...toVersionView(slot.service.spec, slot.serviceKey, view),
     ...(unmet.length > 0 && { waiting_for: unmet }),

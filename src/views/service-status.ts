@@ -8,6 +8,8 @@ import { explainMissingOwner } from '../scheduler/groups/owner-obstacle.ts'
 import { recallReport } from '../scheduler/jobs/run-reports.ts'
 import { hasFailed } from '../scheduler/jobs/run-status.ts'
 import type { LivenessMap } from '../scheduler/liveness.ts'
+import { findPrimary } from '../scheduler/members/primary.ts'
+import { withoutSparedMembers } from '../scheduler/members/ready-members.ts'
 import { findFailedReplica } from '../scheduler/rollout.ts'
 import { judgeServicePorts } from '../scheduler/service-ports.ts'
 import {
@@ -25,6 +27,7 @@ import { formatSchedule } from '../spec/service/policies.ts'
 import { isSuspended } from '../spec/service/service-spec.ts'
 import type { ReasonCode } from '../spec/task/reason-code.ts'
 import { judgeProjectPorts, type LegacyPorts } from './legacy/project-ports.ts'
+import { explainBlockedUpdate } from './member-view.ts'
 import type { ProjectServiceSchema } from './schema/service.ts'
 
 type ServiceStatus = Pick<
@@ -59,7 +62,7 @@ export const determineStatus = (
   service: ServiceRecord,
   context: StatusContext,
 ) => {
-  const slots = context.slotsByService.get(serviceKey) ?? []
+  const slots = withoutSparedMembers(context.slotsByService.get(serviceKey) ?? [], context.view)
   const unfinished = slots.filter((slot) => isUnfinished(slot, context.view.liveness))
   const subject = { serviceKey, service, slots, unfinished }
   for (const rule of STATUS_RULES) {
@@ -113,6 +116,11 @@ const globalWithoutHost: StatusRule = ({ service, slots }, { view, liveHosts }) 
     ([id, { name }]) => `${name} ${checkConstraints(service, id, view.state)}`,
   )
   return blocked(service.spec, `no host fits: ${rejections.join(', ')}`)
+}
+
+const blockedUpdate: StatusRule = ({ serviceKey, service }, { view, slotsByService }) => {
+  const wait = explainBlockedUpdate(slotsByService.get(serviceKey) ?? [], view)
+  return wait && blocked(service.spec, wait.text, 'other', wait.steps)
 }
 
 const blockedReplica: StatusRule = ({ service, slots }) => {
@@ -184,6 +192,12 @@ const unpublishedPorts: StatusRule = ({ serviceKey, service }, context) => {
 const startingReplicas: StatusRule = ({ unfinished }) =>
   unfinished.length > 0 ? { state: 'starting' } : undefined
 
+/** Without one, the service's name leads nowhere. */
+const electingPrimary: StatusRule = ({ service, slots }, { view }) =>
+  service.spec.primary && slots.length > 0 && !findPrimary(slots, view.liveness)
+    ? { state: 'starting' }
+    : undefined
+
 const removingReplicas: StatusRule = ({ serviceKey }, { releasing }) =>
   releasing.has(serviceKey) ? { state: 'updating' } : undefined
 
@@ -192,6 +206,7 @@ const STATUS_RULES = [
   beingDeleted,
   scheduled,
   globalWithoutHost,
+  blockedUpdate,
   blockedReplica,
   failedRun,
   beingCreated,
@@ -203,5 +218,6 @@ const STATUS_RULES = [
   failedReplica,
   unpublishedPorts,
   startingReplicas,
+  electingPrimary,
   removingReplicas,
 ]

@@ -15,6 +15,7 @@ import { diffSpecs } from '../spec/service/diff-specs.ts'
 import { formatSchedule } from '../spec/service/policies.ts'
 import { isOneOffSpec, isSuspended } from '../spec/service/service-spec.ts'
 import type { LegacyPorts } from './legacy/project-ports.ts'
+import { listAwaitedMembers, toServiceMemberFields } from './member-view.ts'
 import { toMountViews } from './mount-view.ts'
 import { referToRelease } from './release-reference.ts'
 import { deriveReplicaState } from './replica-state.ts'
@@ -87,6 +88,7 @@ const toServiceView = (
     ...status,
     ...(rollback && { rollback }),
     ready: slots.filter((slot) => deriveReplicaState(slot, context.view.liveness).isReady).length,
+    ...toServiceMemberFields(spec, slots, context.view),
     open_at:
       context.localPorts.get(serviceKey)?.open ??
       context.legacyPorts.get(project)?.at.get(name) ??
@@ -133,11 +135,12 @@ const describeReplica = (
   const { status, version } = report
   // Its host runs the stable version while the update is held, and reports no wait.
   const unmet = version === slot.service.rollbackTarget?.version ? dependencies.unmet(slot) : []
+  const awaited = [...unmet.map(formatDependency), ...listAwaitedMembers(slot, view)]
   return {
     ...status,
     ...(version && { version }),
     ...(isRestartDue(slot, status.since, context) && { restart_due: true }),
-    ...(unmet.length > 0 && { waiting_for: unmet.map(formatDependency) }),
+    ...(awaited.length > 0 && { waiting_for: awaited }),
   }
 }
 

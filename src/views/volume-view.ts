@@ -3,6 +3,7 @@ import { projectOfKey, splitServiceKey } from '../lib/replica-key.ts'
 import { findMainService, listDirectUsers } from '../scheduler/custody/data-unit.ts'
 import { findSubstituteHost, isOrphaned } from '../scheduler/custody/orphaned-volumes.ts'
 import type { ClusterState, VolumeRecord } from '../scheduler/state.ts'
+import { memberOfVolume } from '../spec/service/members.ts'
 import type { PlacementSchema } from './schema/placement.ts'
 
 /** A volume in the response of `GET /v1/hosts`. `host` is an id. */
@@ -14,6 +15,7 @@ export const toVolumeViews = (cluster: ClusterState): VolumeView[] =>
     .map((volume) => {
       const { name, host, state, anonymous } = volume
       const [project, service] = splitServiceKey(findOwner(cluster, volume))
+      const member = memberOfVolume(cluster.services.get(volume.service)?.spec ?? {}, name)
       const substitute = findSubstituteHost(cluster, volume)
       return {
         name,
@@ -22,6 +24,7 @@ export const toVolumeViews = (cluster: ClusterState): VolumeView[] =>
         project,
         service,
         ...(anonymous && { number: anonymous.number }),
+        ...(member && { member }),
         ...(volume.isRewound && { rewound: true }),
         ...(substitute && { substitute_host: substitute }),
       }

@@ -121,6 +121,12 @@ export const openHostScheduling = async (identified: IdentifiedHost) => {
     openEngine: parts.engines.open,
     refreshRoutes: network.refreshRoutes,
     requestReplica: replicas.request,
+    stopMember: async (key, stop) =>
+      (await import('../../host/stop-member.ts')).stopMember(key, stop, {
+        state,
+        step: pass.step,
+        signal,
+      }),
     reserveOneOff: async (view, request) => {
       const reservation = await network.oneOffs.reserve(view, request)
       await network.nameServers.beforeStart()

@@ -49,7 +49,7 @@ export const hostRoutes: readonly ApiRoute[] = [
     summary: 'Drains or undrains a host, sets its labels, or forgets a host that is down.',
     body: {
       schema: HostUpdateBodySchema,
-      payloadFields: ['drained', 'labels', 'forget', 'leaving', 'identity'],
+      payloadFields: ['drained', 'allow_outage', 'labels', 'forget', 'leaving', 'identity'],
     },
     statuses: { ...APPLYING, ...NO_HOST },
     handle: async (request, update) => {

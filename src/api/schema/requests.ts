@@ -169,6 +169,13 @@ export const ProjectRevertBodySchema = v.strictObject({
   user: UserSchema,
 })
 
+const AllowOutageSchema = v.optional(
+  described(
+    v.boolean(),
+    'Stops a member even if its service then has fewer ready ones than it needs.',
+  ),
+)
+
 export const ProjectReplicasBodySchema = v.strictObject({
   action: described(
     v.picklist(['stop', 'start', 'remove', 'shutdown', 'restart']),
@@ -182,10 +189,12 @@ export const ProjectReplicasBodySchema = v.strictObject({
     described(v.boolean(), 'With `start`: `depends_on` applies even to a replica that has run.'),
   ),
   volumes: v.optional(described(v.boolean(), 'With `remove`: their anonymous volumes too.')),
+  allow_outage: AllowOutageSchema,
 })
 
 export const HostUpdateBodySchema = v.strictObject({
   drained: v.optional(v.boolean()),
+  allow_outage: AllowOutageSchema,
   labels: v.optional(v.record(v.string(), describedString('An empty value removes the label.'))),
   forget: v.optional(v.boolean()),
   leaving: v.optional(described(v.boolean(), 'The host of this node is about to leave for good.')),
@@ -221,6 +230,7 @@ const VolumeNameSchema = v.pipe(v.string(), v.regex(VOLUME_NAME_PATTERN))
 export const VolumeMoveBodySchema = v.strictObject({
   service: described(ShortStringSchema, '`PROJECT/NAME`'),
   host: v.optional(described(ShortStringSchema, 'Default: one that fits.')),
+  allow_outage: AllowOutageSchema,
 })
 
 export const VolumeCopyBodySchema = v.strictObject({

@@ -8,6 +8,9 @@ export const stopTimeoutOption = (): Option =>
     'how long a container may take to stop; default: its stop_grace_period',
   )
 
+export const allowOutageOption = (): Option =>
+  option('--allow-outage', 'stop a member even if its service needs it')
+
 export const noDepsOption = (): Option =>
   option('--no-deps', 'not the services that depend on these with `restart: true`')
 

@@ -1,6 +1,7 @@
 import type { Option } from 'commander'
 import { listOption, option } from '../command.ts'
 import { secondsOption } from '../input/duration.ts'
+import { allowOutageOption } from './lifecycle.ts'
 
 export const imageOptions = (): Option[] => [
   option('--build', 'build the images, even if they exist'),
@@ -32,6 +33,7 @@ export const upOptions = (): Option[] => [
   option('--no-start', 'create the containers without starting them'),
   option('-V, --renew-anon-volumes', 'replace the containers, with empty anonymous volumes'),
   secondsOption('-t, --timeout <seconds>', 'how long a container may take to stop'),
+  allowOutageOption(),
   option('--take-over', 'replace the containers of Docker Compose, and keep all their volumes'),
   option('--dry-run', 'only show what would change'),
   option('--wait', 'return when the services are ready or healthy'),

@@ -23,6 +23,8 @@ export type ReplicaRow = Partial<VersionView> & {
   /** The name of its host. */
   host?: string
   ports: readonly string[]
+  /** The name of its service leads to it. */
+  primary?: true
   pending?: VersionView
   /** Why it is in that state, and what is about to change. */
   note?: string
@@ -39,6 +41,7 @@ export const toReplicaRow = (
   const { state, host, status } = diagnosis
   const image = replica.image || status?.image
   const note = [
+    replica.primary && 'primary',
     describeAbsence(replica, diagnosis, machines),
     formatStuck(replica, prefix),
     status && formatChildReason(status, nowMs),
@@ -60,6 +63,7 @@ export const toReplicaRow = (
     ...(status && { container: status.container, restarts: status.restarts, since: status.since }),
     ...(host && { host: host.name }),
     ports,
+    ...(replica.primary && { primary: true }),
     ...(pending && { pending }),
     ...(note !== '' && { note }),
   }

@@ -100,6 +100,7 @@ const replicaItem = (
     where: host?.name,
     parents: [`service/${project}/${service}`, ...(host ? [`host/${host.id}`] : [])],
     facts: toFacts({
+      Role: replica.primary !== undefined && (replica.primary ? 'primary' : 'secondary'),
       Image: image,
       Release: releaseId(replica),
       'Pending update': pending && formatVersion(pending),
@@ -134,6 +135,7 @@ const replicaStatus = (
   }
   if (status) return { ...containerItemStatus(status, since, state), ...(steps && { steps }) }
   if (state === 'running') return { level: 'ok', state: statePhrase(state) }
+  if (state === 'stopped') return { level: 'warn', state: statePhrase(state), reason: stuck }
   if (!stuck) return { level: 'busy', state: statePhrase(state) }
   return {
     level: 'down',
@@ -159,7 +161,10 @@ const serviceItem = (
   const job = hosts?.jobs?.find(isOwn)
   const restarts = parts.reduce((sum, part) => sum + (part.restarts ?? 0), 0)
   const name = toServiceKey(project, service.name)
-  const backends = replicas.filter(({ ready, status }) => ready && status?.state !== 'done')
+  const backends = replicas.filter(
+    ({ ready, status, primary }) => primary ?? (ready && status?.state !== 'done'),
+  )
+  const primary = replicas.find((replica) => replica.primary)
   const isGlobal = Boolean(replicas[0]?.only)
   return {
     id: `service/${name}`,
@@ -177,6 +182,10 @@ const serviceItem = (
     facts: toFacts({
       'Managed by': isSystem && 'Serfnode, for as long as any service has a URL',
       Image: formatVersion(service),
+      Members:
+        service.members_needed !== undefined &&
+        `${service.ready} of ${service.wanted} ready, needs ${service.members_needed}`,
+      Primary: service.has_primary !== undefined && (primary ? replicaName(primary) : 'none'),
       Restarts: !schedule && `${restarts}`,
       'Rollback to': !schedule && previous && formatVersion(previous),
       ...(hosts && custodyFacts(hosts, name)),

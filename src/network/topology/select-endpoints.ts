@@ -1,7 +1,7 @@
 // Which containers get new connections, and which are listed in DNS.
 import type { TopologyEndpoint } from './topology.ts'
 
-type Candidate = Pick<TopologyEndpoint, 'state' | 'location'>
+type Candidate = Pick<TopologyEndpoint, 'state' | 'location' | 'isSecondary'>
 
 const BACKEND_ORDER = { ready: 0, running: 1, draining: 2, reserved: 3 }
 /** Peers find each other by DNS before they are healthy, so readiness does not matter there. */
@@ -9,10 +9,14 @@ const LISTING_ORDER = { ...BACKEND_ORDER, running: BACKEND_ORDER.ready }
 
 /**
  * The ready containers on hosts that are up. Without any, the next best: a program may answer before
- * it is healthy, and the containers of a lost host still run if only its node is away.
+ * it is healthy, and the containers of a lost host still run if only its node is away. A secondary never
+ * stands in for the primary.
  */
 export const selectBackends = <T extends Candidate>(candidates: readonly T[]): T[] =>
-  selectBest(candidates.filter(isStarted), BACKEND_ORDER)
+  selectBest(
+    candidates.filter((each) => isStarted(each) && !each.isSecondary),
+    BACKEND_ORDER,
+  )
 
 /** The containers that `tasks.NAME` lists. */
 export const selectListed = <T extends Candidate>(candidates: readonly T[]): T[] =>

@@ -18,6 +18,8 @@ export type ContainerEndpoint = {
    * new connections.
    */
   state: 'reserved' | 'running' | 'ready' | 'draining'
+  /** It passes the check of `x-serfnode.primary`. */
+  isPrimary?: boolean
   /** Each host confirms `id` once its router has dropped the container. `isSlow`: some are late. */
   drain?: { id: string; isSlow?: boolean }
   /** By network name. A network is missing while the container waits for an address there. */
@@ -53,6 +55,8 @@ export type TopologyAttachment = {
 export type TopologyEndpoint = ContainerEndpoint & {
   /** `lost`: on a host that seems to be down, though only its node may be. */
   location: 'local' | 'remote' | 'lost'
+  /** Its service has a primary, and the service's addresses do not lead to this container. */
+  isSecondary?: boolean | undefined
 }
 
 export type TopologyService = {

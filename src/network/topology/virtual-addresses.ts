@@ -7,7 +7,9 @@ import { selectBackends } from './select-endpoints.ts'
 import { answersForService, findExportedAttachment, type NetworksByName } from './services.ts'
 import type { Addresses, TopologyEndpoint, TopologyService } from './topology.ts'
 
-type Backend = Pick<TopologyEndpoint, 'state' | 'location'> & { addresses: Addresses }
+type Backend = Pick<TopologyEndpoint, 'state' | 'location' | 'isSecondary'> & {
+  addresses: Addresses
+}
 
 /** The services' own addresses, the link addresses, and the addresses in the export ranges. */
 export const planVirtualAddresses = (
@@ -92,9 +94,9 @@ const findBackends = (
   context: RouterContext,
   isEligible: (endpoint: TopologyEndpoint) => boolean,
 ): Backend[] => {
-  const attached = service.endpoints.filter(isEligible).flatMap(({ state, location, ...rest }) => {
-    const addresses = rest.addresses[network]
-    return addresses ? { state, location, addresses } : []
+  const attached = service.endpoints.filter(isEligible).flatMap((endpoint) => {
+    const addresses = endpoint.addresses[network]
+    return addresses ? { ...endpoint, addresses } : []
   })
   return selectBackends([...attached, ...findLegacyBackend(service, context.legacyBackends)])
 }

@@ -1,9 +1,11 @@
 // What ties services to one host. Pure.
+
 import { toServiceKey } from '../../lib/replica-key.ts'
 import { isSystemPath } from '../../spec/container/mount-path.ts'
 import { isHostReporting } from '../../views/diagnosis/replica-diagnosis.ts'
 import type { PlacementView, ReplicaView } from '../../views/placement-view.ts'
 import type { ServiceView } from '../../views/service-view.ts'
+import type { VolumeView } from '../../views/volume-view.ts'
 
 /** What a node knows of all projects. */
 export type ClusterFacts = { placement: PlacementView; services: readonly ServiceView[] }
@@ -16,6 +18,13 @@ export const serviceOf = ({ project, service }: Pick<ReplicaView, 'project' | 's
 /** Each host has its own data for such a service, which no other host misses. */
 export const isGlobalService = ({ replicas }: PlacementView, service: string): boolean =>
   replicas.some((replica) => replica.only !== undefined && serviceOf(replica) === service)
+
+/** For the volume of a member: the other members of its service, which have the same data. */
+export const listOtherMembers = ({ replicas }: PlacementView, volume: VolumeView): ReplicaView[] =>
+  replicas.filter(
+    (each) =>
+      volume.member && serviceOf(each) === serviceOf(volume) && each.number !== volume.member,
+  )
 
 /** The paths of a host that deployed services write to. */
 export const listDataFolders = (services: readonly ServiceView[], hostId: string): HostFolder[] =>

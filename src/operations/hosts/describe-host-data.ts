@@ -1,4 +1,5 @@
 // What goes with a host that is removed. Pure.
+
 import { toServiceKey } from '../../lib/replica-key.ts'
 import { parseCopyName } from '../../spec/service/volume-copies.ts'
 import { listCopies, listCopyNames } from '../../views/diagnosis/copy-notes.ts'
@@ -6,6 +7,7 @@ import { nameOfHost, shortVolumeName } from '../../views/diagnosis/custody-notes
 import type { PlacementView } from '../../views/placement-view.ts'
 import type { VolumeView } from '../../views/volume-view.ts'
 import { listCurrentVolumes } from '../volumes/current-volumes.ts'
+import { listOtherMembers } from './bound-to-host.ts'
 
 /** The host of the newest complete copy that is not beside the volume. */
 const findCopyHost = (placement: PlacementView, { name, host }: VolumeView): string | undefined =>
@@ -18,7 +20,9 @@ export const describeHostData = (placement: PlacementView, hostId: string): stri
   const current = listCurrentVolumes(placement).filter(({ host }) => host === hostId)
   const describe = (volume: VolumeView): string => {
     const copyHost = findCopyHost(placement, volume)
-    const copy = copyHost ? `copy on ${nameOfHost(placement, copyHost)}` : 'no copy'
+    const uncopied =
+      listOtherMembers(placement, volume).length > 0 ? 'one of its members' : 'no copy'
+    const copy = copyHost ? `copy on ${nameOfHost(placement, copyHost)}` : uncopied
     return `${shortVolumeName(volume.name)} (${toServiceKey(volume.project, volume.service)}, ${copy})`
   }
   const replaced = (placement.custody?.handovers ?? [])

@@ -10,16 +10,20 @@ import { takeLastCopies } from '../volumes/copy-now.ts'
 import { listCurrentVolumes } from '../volumes/current-volumes.ts'
 import { findHostView } from '../volumes/host-access.ts'
 import { moveAllData } from '../volumes/move-service.ts'
-import { setHostDrained } from './follow-moves.ts'
+import { listOtherMembers } from './bound-to-host.ts'
+import { followMoves, hostPath } from './follow-moves.ts'
+
+export type DrainOptions = { withData?: boolean | undefined; allowOutage?: boolean }
 
 /** Resolves to the exit code. */
 export const drainHost = async (
   host: HostClient,
   name: string,
-  withData: boolean | undefined,
+  { withData, allowOutage }: DrainOptions,
   context: StreamingContext,
 ): Promise<number> => {
-  await setHostDrained(host, name, true, context)
+  const update = { drained: true, ...(allowOutage && { allow_outage: true }) }
+  await followMoves(host, hostPath(name), update, context)
   const isComplete = !withData || (await moveAllData(host, name, context))
   await copyRemainingData(host, name, context)
   return isComplete ? 0 : 1
@@ -30,8 +34,12 @@ const listUncopied = (placement: PlacementView, hostId: string): string[] => {
     ...(placement.custody?.standbys ?? []),
     ...listCopies(placement).filter(({ state }) => state === 'standby'),
   ].flatMap(({ from, volumes }) => (from === hostId ? volumes : []))
-  return listCurrentVolumes(placement).flatMap(({ host, name }) =>
-    host === hostId && !copied.includes(name) ? name : [],
+  return listCurrentVolumes(placement).flatMap((volume) =>
+    volume.host === hostId &&
+    !copied.includes(volume.name) &&
+    listOtherMembers(placement, volume).length === 0
+      ? volume.name
+      : [],
   )
 }
 

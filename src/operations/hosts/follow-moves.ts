@@ -56,6 +56,11 @@ const describeMove = (replica: ReplicaView, count: number): string => {
   return `moving ${replicaName(replica)}${others}${reason && `: ${reason}`}`
 }
 
+/** A member that a drain had stopped. The next host can be drained only when it is ready again. */
+const isResumed = (before: PlacementView, replica: ReplicaView): boolean =>
+  replica.members_needed !== undefined &&
+  before.replicas.filter(isSameReplica(replica)).some(({ stuck, status }) => stuck && !status)
+
 type FollowOptions = {
   /** The names of replicas that need not become ready. */
   ignored?: readonly string[]
@@ -76,11 +81,12 @@ export const followMoves = async (
   const deadline = performance.now() + MOVE_TIMEOUT_MS
   return host.until('/v1/hosts', (current) => {
     const moved = new Set(findMoves(before, current).map(({ replica }) => replica))
+    const isPending = (replica: ReplicaView): boolean =>
+      replica.stuck === undefined
+        ? replica.moving || ((moved.has(replica) || isResumed(before, replica)) && !replica.ready)
+        : replica.moving && replica.members_needed !== undefined
     const pending = current.replicas.filter(
-      (replica) =>
-        replica.stuck === undefined &&
-        !ignored.includes(replicaName(replica)) &&
-        (replica.moving || (moved.has(replica) && !replica.ready)),
+      (replica) => isPending(replica) && !ignored.includes(replicaName(replica)),
     )
     const [first] = pending
     const failing = pending.find(
@@ -103,13 +109,6 @@ export const followMoves = async (
     )
   })
 }
-
-export const setHostDrained = (
-  host: HostClient,
-  name: string,
-  drained: boolean,
-  context: StreamingContext,
-): Promise<PlacementView> => followMoves(host, hostPath(name), { drained }, context)
 
 export type HostPath = `/v1/hosts/${string}`
 

@@ -96,6 +96,8 @@ export const isAtRest = (target: ReplicaTarget): boolean =>
 
 export const isJob = ({ view }: ReplicaTarget): boolean => view?.run !== undefined
 
+export const isMember = ({ view }: ReplicaTarget): boolean => view?.members_needed !== undefined
+
 const hostTakes =
   (action: 'stop' | 'shutdown') =>
   ({ host, engine }: ReplicaTarget): boolean =>

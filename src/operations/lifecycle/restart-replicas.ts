@@ -6,6 +6,7 @@ import { hasPostStart, splitAtPreStart } from './hooks.ts'
 import { attempt, type ReplicaControl } from './replica-control.ts'
 import {
   hasProcess,
+  isMember,
   isStoppedByHost,
   type ReplicaProblem,
   type ReplicaTarget,
@@ -28,19 +29,25 @@ const READY_TIMEOUT_MS = 120_000
 export const restartReplicas = async (
   control: ReplicaControl,
   targets: readonly ReplicaTarget[],
-  { timeoutS, onDone, restartLinks, isRolling }: RestartOptions,
+  { timeoutS, allowOutage, onDone, restartLinks, isRolling }: RestartOptions,
 ): Promise<ReplicaProblem[]> => {
   const restart = async (target: ReplicaTarget): Promise<ReplicaProblem[]> => {
-    const isAwaited = isRolling || targets.some((other) => dependsOn(other, target, restartLinks))
-    const problems = await restartReplica(control, target, { timeoutS, isAwaited })
+    const isAwaited =
+      isRolling ||
+      isMember(target) ||
+      targets.some((other) => dependsOn(other, target, restartLinks))
+    const problems = await restartReplica(control, target, { timeoutS, allowOutage, isAwaited })
     if (problems.length === 0) onDone?.(target)
     return problems
   }
   const groups = inStartOrder(targets, await control.services())
   const problems: ReplicaProblem[] = []
-  for (const group of isRolling
-    ? unreadyFirst(groups.flat()).map((target) => [target])
-    : groups.flatMap(splitAtPreStart)) {
+  const inTurn = (some: readonly ReplicaTarget[]) => unreadyFirst(some).map((target) => [target])
+  const atOnce = (group: readonly ReplicaTarget[]) => [
+    ...splitAtPreStart(group.filter((target) => !isMember(target))),
+    ...inTurn(group.filter(isMember)),
+  ]
+  for (const group of isRolling ? inTurn(groups.flat()) : groups.flatMap(atOnce)) {
     problems.push(...(await Promise.all(group.map(restart))).flat())
     // Going on might take down what still works. A replica that is out of reach was not touched.
     if (problems.some(({ target }) => target.engine)) break
@@ -50,13 +57,13 @@ export const restartReplicas = async (
 
 /**
  * Orders the replicas of each service. One that is not ready, or is about to stop, may be left from
- * an interrupted restart, and the others must serve until it is back.
+ * an interrupted restart, and the others must serve until it is back. The primary comes last.
  */
 export const unreadyFirst = (targets: readonly ReplicaTarget[]): ReplicaTarget[] => {
   const serviceIndex = ({ project, service }: ReplicaTarget): number =>
     targets.findIndex((each) => each.project === project && each.service === service)
   const readiness = ({ view }: ReplicaTarget): number =>
-    view?.ready && !view.status?.restarting ? 1 : 0
+    view?.ready && !view.status?.restarting ? 1 + Number(view.primary === true) : 0
   return targets.toSorted(
     (a, b) => serviceIndex(a) - serviceIndex(b) || readiness(a) - readiness(b),
   )
@@ -65,11 +72,11 @@ export const unreadyFirst = (targets: readonly ReplicaTarget[]): ReplicaTarget[]
 const restartReplica = async (
   control: ReplicaControl,
   target: ReplicaTarget,
-  { timeoutS, isAwaited }: { timeoutS: number | undefined; isAwaited: boolean },
+  { isAwaited, ...options }: StopOptions & { isAwaited: boolean },
 ): Promise<ReplicaProblem[]> => {
   const running = target.containers.find(hasProcess)
   const { problems, startedAt } = running
-    ? await restartContainer(control, target, running, timeoutS)
+    ? await restartContainer(control, target, running, options)
     : { problems: await startAtOnce(control, [target]), startedAt: 0 }
   if (problems.length > 0 || !(isAwaited || (running && hasPostStart(running)))) return problems
   const notReady = 'was started and is not ready'
@@ -87,12 +94,12 @@ const restartContainer = async (
   control: ReplicaControl,
   target: ReplicaTarget,
   container: ProjectContainer,
-  timeoutS: number | undefined,
+  { timeoutS, allowOutage = false }: StopOptions,
 ): Promise<{ problems: ReplicaProblem[]; startedAt: number }> => {
   const { context } = control
   const stop = { action: 'restart', timeoutS } as const
   const failures = isStoppedByHost(target)
-    ? await stopByHost(control, [target], stop)
+    ? await stopByHost(control, [target], stop, () => allowOutage)
     : await attempt([target], context, () => stopByEngine(container, stop, context.signal))
   let startedAt = 0
   const readStart = async (): Promise<void> => {

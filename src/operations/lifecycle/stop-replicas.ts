@@ -30,6 +30,8 @@ import { stopByEngine, stopByHost } from './stop-with-hooks.ts'
 export type StopOptions = {
   /** Default: the service's `stop_grace_period`. */
   timeoutS?: number | undefined
+  /** Stops a member even if its service needs it. */
+  allowOutage?: boolean | undefined
   onDone?: ((target: ReplicaTarget) => void) | undefined
 }
 
@@ -42,14 +44,21 @@ const { SIGINT, SIGQUIT, SIGTERM, SIGKILL } = constants.signals
 export const stopReplicas = async (
   control: ReplicaControl,
   targets: readonly ReplicaTarget[],
-  { timeoutS, onDone }: StopOptions = {},
+  { timeoutS, allowOutage, onDone }: StopOptions = {},
 ): Promise<ReplicaProblem[]> => {
   const problems: ReplicaProblem[] = []
   const stop = { action: 'shutdown', timeoutS } as const
+  // Whoever stops a whole service wants it offline.
+  const allowsOutage = ({ project, service }: ReplicaTarget): boolean => {
+    const isOwn = (each: Pick<ReplicaTarget, 'project' | 'service'>): boolean =>
+      each.project === project && each.service === service
+    const count = control.placement?.replicas.filter(isOwn).length ?? 0
+    return allowOutage === true || targets.filter(isOwn).length >= count
+  }
   for (const group of inStartOrder(targets, await control.services()).toReversed()) {
     const others = group.filter((target) => !isStoppedByHost(target))
     const failures = await Promise.all([
-      stopByHost(control, group.filter(isStoppedByHost), stop),
+      stopByHost(control, group.filter(isStoppedByHost), stop, allowsOutage),
       halt(control, others, (container) => stopByEngine(container, stop, control.context.signal)),
     ])
     problems.push(...(await confirmStops(control, group, failures.flat())))

@@ -1,7 +1,9 @@
 // The rule that a service's data never changes silently: compares what a container has at each path
 // with what it would get, and decides between a warning and a refusal. Pure.
+
 import type { PathScan } from '../../runtime/mounts/probe/scan-path.ts'
 import { isSystemPath, isWithin, normalizeMountPath } from '../../spec/container/mount-path.ts'
+import { memberOfVolume, memberVolume } from '../../spec/service/members.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import {
   findSourceAt,
@@ -28,7 +30,7 @@ export type MountHolder = {
 
 /** A service that is being deployed. `spec` has the paths of this machine, and `plans` those of the hosts. */
 export type NextService = {
-  spec: Pick<ServiceSpec, 'host' | 'files' | 'placement'>
+  spec: Pick<ServiceSpec, 'host' | 'files' | 'placement' | 'members'>
   imageVolumes: readonly string[]
   plans: readonly MountPlan[]
 }
@@ -49,7 +51,9 @@ export const compareMounts = (
 ): MountChange[] => [
   ...compareTargets(holder, next),
   ...volumes
-    .filter((name) => !next.spec.placement.volumes.includes(name))
+    .filter(
+      (name) => !next.spec.placement.volumes.includes(name) && !memberOfVolume(next.spec, name),
+    )
     .map((name) => ({
       ...holder,
       target: '',
@@ -59,7 +63,10 @@ export const compareMounts = (
 
 const compareTargets = (holder: MountHolder, service: NextService): MountChange[] => {
   const { mounts, isPartial, replaced, ...place } = holder
-  const next = withInherited(listNextMounts(service, holder.hostId), mounts)
+  const next = withInherited(
+    withMemberVolumes(listNextMounts(service, holder.hostId), mounts, service),
+    mounts,
+  )
   const data = mounts.filter((mount) => isData(mount) && !isComposeFile(mount, next, service))
   if (data.length === 0) return []
   // A mount that is added inside another one hides what is there.
@@ -83,6 +90,19 @@ const listNextMounts = ({ spec, imageVolumes, plans }: NextService, hostId: stri
       ? { ...mount, type: 'files', name: result.path ?? '' }
       : { ...mount, name: result.source }
   })
+
+const withMemberVolumes = (
+  next: readonly MountSource[],
+  held: readonly MountSource[],
+  { spec }: NextService,
+): MountSource[] => {
+  const number = held.map(({ name }) => memberOfVolume(spec, name)).find(Boolean) ?? 1
+  return next.map((mount) =>
+    mount.type === 'volume' && spec.members?.volumes.includes(mount.name)
+      ? { ...mount, name: memberVolume(mount.name, number) }
+      : mount,
+  )
+}
 
 const findPlan = (plans: readonly MountPlan[], { target }: MountSource): MountPlan | undefined =>
   plans.find(({ mount }) => normalizeMountPath(mount.target) === target)

@@ -34,5 +34,16 @@ export const prepareOneOffSpec = async (
     engines: toHostEngines(host, cluster),
   })
   progress.done()
-  return applyMountPlans(drafts, plans)[service]!
+  return asNonMember(applyMountPlans(drafts, plans)[service]!)
+}
+
+/** A one-off container is no member, so it gets empty anonymous volumes in place of theirs. */
+export const asNonMember = ({ members, primary: _, ...spec }: ServiceSpec): ServiceSpec => {
+  if (!members) return spec
+  const Mounts = (spec.host.Mounts ?? []).map((mount) =>
+    members.volumes.includes(mount.Source ?? '')
+      ? { Type: mount.Type, Target: mount.Target }
+      : mount,
+  )
+  return { ...spec, host: { ...spec.host, Mounts } }
 }

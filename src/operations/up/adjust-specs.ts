@@ -29,7 +29,8 @@ export const adjustSpec = (
     config_hash: spec.version,
   }),
   ...(options.timeout !== undefined && { replace_timeout: options.timeout }),
-  ...(options.replacesAtOnce && { replaces_at_once: true }),
+  ...(options.replacesAtOnce && !spec.members && { replaces_at_once: true }),
+  ...(options.allowOutage && spec.members && { members: { ...spec.members, allows_outage: true } }),
   ...(options.start === false && { no_start: true }),
 })
 

@@ -29,6 +29,8 @@ export type UpOptions = ProjectOptions &
     yes?: boolean
     /** Agrees that a service gets a new folder in place of one with its data. */
     allowNewFolders?: boolean
+    /** Updates or removes members even if their service needs them. */
+    allowOutage?: boolean
     removeOrphans?: boolean
     /** Whether to offer the removal of orphans on a terminal. */
     asksAboutOrphans?: boolean

@@ -23,6 +23,9 @@ export const locateService = async (
   )
   if (others.length > 0)
     throw new CommandError('usage', `name one service: ${[service, ...others].join(', ')}`)
+  const members = replicas.filter((each) => each.members_needed && matches.includes(each))
+  if (members.length > 0)
+    return { cluster, service, members, hosts: members.flatMap(({ host }) => host ?? []) }
   // A stopped replica, or a volume that is not set aside yet, may be on a host that the data has left.
   const handover = cluster.placement.custody?.handovers.findLast(({ services }) =>
     services.includes(service),
@@ -35,5 +38,5 @@ export const locateService = async (
       ? handover.to
       : (host ?? []),
   )
-  return { cluster, service, hosts: [...new Set(hosts)] }
+  return { cluster, service, members, hosts: [...new Set(hosts)] }
 }

@@ -15,10 +15,16 @@ import { findHostView, openHostAccess, type VolumeCluster } from './host-access.
 /** Without `to`, the host that has the data chooses. */
 export const moveService = async (
   cluster: VolumeCluster,
-  { service, from, to }: { service: string; from: string; to?: string | undefined },
+  {
+    service,
+    from,
+    to,
+    allowOutage,
+  }: { service: string; from: string; to?: string | undefined; allowOutage?: boolean | undefined },
   context: StreamingContext,
 ): Promise<void> => {
-  const id = await (await openHostAccess(cluster, from)).request('move', { service, host: to })
+  const body = { service, host: to, ...(allowOutage && { allow_outage: true }) }
+  const id = await (await openHostAccess(cluster, from)).request('move', body)
   try {
     await followTransfer(cluster.local, id, context)
   } finally {

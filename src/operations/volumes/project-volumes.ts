@@ -10,6 +10,9 @@ import { removeVolumeAndCopyHelpers } from '../../runtime/volumes/copies/leftove
 import { findLeftoverVolumes, removeStaleMarkers } from '../../runtime/volumes/leftover-volumes.ts'
 import { removeVolumeIfFree } from '../../runtime/volumes/remove-volume.ts'
 import type { ComposeProject } from '../../spec/compose/model.ts'
+import { volumeName } from '../../spec/compose/mounts.ts'
+import { listVolumeKeys } from '../../spec/compose/standby.ts'
+import { parseMemberVolume } from '../../spec/service/members.ts'
 import { parseCopyName } from '../../spec/service/volume-copies.ts'
 import type { VolumeView } from '../../views/volume-view.ts'
 import type { OperationContext } from '../context.ts'
@@ -21,7 +24,11 @@ export type VolumeScope = {
   /** Never deleted, even if the project once created them. */
   external: readonly string[]
   /** What the file declares. Absent when the project is given by its name alone. */
-  declared?: { volumes: readonly string[]; services: readonly string[] }
+  declared?: {
+    volumes: readonly string[]
+    services: readonly string[]
+    ofMembers?: readonly string[]
+  }
   /** Anonymous volumes by the cluster's records. One that came without its service has no marker. */
   recorded?: readonly string[]
 }
@@ -49,6 +56,9 @@ export const toVolumeScope = (
   const mounted = services
     ?.flatMap((name) => project.services[name]?.volumes ?? [])
     .flatMap(({ type, source }) => (type === 'volume' && source) || [])
+  const ofMembers = Object.values(project.services)
+    .flatMap((service) => (service['x-serfnode']?.members ? listVolumeKeys(service) : []))
+    .map((key) => volumeName(project, key))
   return {
     project: project.name,
     external: volumes.filter(([, { external }]) => external).map(([, { name }]) => name),
@@ -57,8 +67,17 @@ export const toVolumeScope = (
         .filter(([key]) => mounted?.includes(key) ?? true)
         .map(([, { name }]) => name),
       services: services ?? Object.keys(project.services),
+      ...(ofMembers.length > 0 && { ofMembers }),
     },
   }
+}
+
+const isDeclared = (
+  name: string,
+  { volumes, ofMembers }: NonNullable<VolumeScope['declared']>,
+): boolean => {
+  const { volume = name } = parseMemberVolume(name) ?? {}
+  return volumes.includes(ofMembers?.includes(volume) ? volume : name)
 }
 
 export const selectVolumes = (
@@ -73,7 +92,7 @@ export const selectVolumes = (
       ? [copy.volume, originalLabels(volume)]
       : [volume.Name, volume.Labels]
     const isOwn = labels['com.docker.compose.project'] === project && !external.includes(name)
-    return isOwn && (declared?.volumes.includes(name) ?? true) ? { name: volume.Name } : []
+    return isOwn && (!declared || isDeclared(name, declared)) ? { name: volume.Name } : []
   })
   const anonymous = findLeftoverVolumes(volumes).flatMap(({ child = '', name, marker }) => {
     const [owner, service] = splitServiceKey(child)
@@ -96,7 +115,7 @@ export const isInVolumeScope = (
   project === scope.project &&
   !external.includes(name) &&
   (!declared ||
-    (number === undefined ? declared.volumes.includes(name) : declared.services.includes(service)))
+    (number === undefined ? isDeclared(name, declared) : declared.services.includes(service)))
 
 export const withRecordedVolumes = (
   scope: VolumeScope,

@@ -8,6 +8,7 @@ import { SEE_PS } from '../../scheduler/custody/volume-steps.ts'
 import { SchedulerError } from '../../scheduler/desired-state.ts'
 import { isDrained } from '../../scheduler/filters.ts'
 import { resolveHostId } from '../../scheduler/host-spec.ts'
+import { checkSpareMember } from '../../scheduler/members/member-edits.ts'
 import { hostName, volumeKey } from '../../scheduler/state.ts'
 import { type ClusterView, isWorking } from '../../scheduler/view.ts'
 import { describeLoss, isLost } from '../../scheduler/volumes/lost-volumes.ts'
@@ -28,6 +29,7 @@ export const beginMove = (
   view: ClusterView,
   serviceKey: string,
   host: string | undefined,
+  allowsOutage?: boolean,
 ): DataMove => {
   const { state } = view
   const { subject, services, volumes, obstacle } = findMoveSubject(view, serviceKey)
@@ -41,6 +43,11 @@ export const beginMove = (
       ? chooseTarget(view, services, candidates)
       : chooseUnusedTarget(view, serviceKey, candidates)
   if (to === undefined) throw refusal(`move ${subject}`, checkDrain(view, named) ?? error)
+  const member = view.slots.find(
+    (slot) => slot.serviceKey === serviceKey && slot.owner?.host === view.self,
+  )
+  const shortage = member && !allowsOutage && checkSpareMember(member, view)
+  if (shortage) throw refusal(`move ${subject}`, shortage)
   const generation = currentGeneration(state, volumes) + 1
   const move: DataMove = {
     id: context.newId(),
@@ -49,6 +56,7 @@ export const beginMove = (
     to,
     at: context.table.now(),
     phase: 'checking',
+    ...(allowsOutage && { allowsOutage }),
   }
   context.edit(({ moves }) => ({
     moves: [

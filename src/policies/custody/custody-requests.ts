@@ -23,9 +23,16 @@ export const createCustodyRequests = (
   const { self } = context
   const cancelled = new Set<string>()
   return {
-    move: (view: ClusterView, serviceKey: string, host: string | undefined): string => {
+    move: (
+      view: ClusterView,
+      serviceKey: string,
+      host: string | undefined,
+      allowsOutage?: boolean,
+    ): string => {
       const request = `move ${serviceKey}${host ? ` to ${hostName(view.state, host)}` : ''}`
-      const move = withRefusal(context, request, () => beginMove(context, view, serviceKey, host))
+      const move = withRefusal(context, request, () =>
+        beginMove(context, view, serviceKey, host, allowsOutage),
+      )
       const wasUnused = listUsers(view.state, move.volumes).length === 0
       void tasks.enqueue({
         key: move.id,

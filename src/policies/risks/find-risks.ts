@@ -1,5 +1,6 @@
 // Which services one host's death would stop, and why. Pure. The scheduler's simulation decides what
 // stops, and the rules of standby copies decide what takes over later.
+
 import { findStandbyPolicy, listLinkedServices } from '../../scheduler/custody/data-unit.ts'
 import { isBoundByQuorum } from '../../scheduler/groups/namespace-groups.ts'
 import { placeScheduledRun } from '../../scheduler/jobs/bind-runs.ts'
@@ -13,9 +14,15 @@ import type { Risk } from '../../views/schema/risk.ts'
 import type { RiskCause, StrandedUnit } from './cause.ts'
 import { findDataCauses, hasData } from './data-causes.ts'
 import { findHostCauses, listLiveHosts } from './host-causes.ts'
+import { findMemberRisks } from './member-causes.ts'
 
 /** `clock` is in Unix ms. Hosts with the same records give the same list, in the same order. */
-export const findRisks = (view: ClusterView, clock: number): Risk[] => {
+export const findRisks = (view: ClusterView, clock: number): Risk[] => [
+  ...findStrandedServices(view, clock),
+  ...findMemberRisks(view),
+]
+
+const findStrandedServices = (view: ClusterView, clock: number): Risk[] => {
   const working = groupByService(
     listSlots(view, [...view.state.services.keys()]).filter((slot) => isAtWork(slot, view)),
   )
@@ -42,7 +49,9 @@ const QUORUM: RiskCause = { code: 'quorum' }
 
 /** A job counts only if it is scheduled, with the slot of its next run. */
 const listSlots = (view: ClusterView, serviceKeys: readonly string[]): Slot[] => [
-  ...view.slots.filter(({ service }) => !isJob(service.spec) && !isSystemSpec(service.spec)),
+  ...view.slots.filter(
+    ({ service: { spec } }) => !isJob(spec) && !isSystemSpec(spec) && !spec.members,
+  ),
   ...serviceKeys.flatMap((key) => {
     const spec = view.state.services.get(key)?.spec
     return (spec?.schedule && !isSuspended(spec) && placeScheduledRun(key, view)?.slot) || []

@@ -97,7 +97,7 @@ export const reportedAddresses = (
 /** Undefined if the replica neither is on a cluster network nor is going to be. */
 export const toReplicaEndpoint = (
   replica: NetworkedReplica,
-  { container, isReady }: Partial<ObservedReplica> = {},
+  { container, isReady, isPrimary }: Partial<ObservedReplica> = {},
 ): ContainerEndpoint | undefined => {
   const { id, project, service, spec, intent, drain, lease } = replica
   const addresses = reportedAddresses(replica, container)
@@ -112,6 +112,7 @@ export const toReplicaEndpoint = (
     names: [replicaName(replica), ...(Hostname ? [Hostname] : [])],
     state: isServing ? runningState : 'reserved',
     ...(drain && { drain }),
+    ...(isPrimary && { isPrimary }),
     addresses,
   }
 }
@@ -129,11 +130,13 @@ export const findStoppingEndpoints = (
   return containers.flatMap((container): ContainerEndpoint[] => {
     const id = container.Config.Labels[LABEL.replica]
     if (id === undefined || ids.has(id) || !container.State.Running) return []
-    const { project, service } = parseReplicaId(id)
+    const slot = parseReplicaId(id)
+    const { project, service } = slot
+    const spec = assignments[project]?.services[service]?.spec
     const addresses = addressesOf(container)
-    if (!assignments[project]?.services[service] || Object.keys(addresses).length === 0) return []
-    return [
-      { id, service: toServiceKey(project, service), names: [], state: 'reserved', addresses },
-    ]
+    if (!spec || Object.keys(addresses).length === 0) return []
+    // The other members still call it by name while it hands its work over.
+    const names = spec.members ? [replicaName({ ...slot, spec })] : []
+    return [{ id, service: toServiceKey(project, service), names, state: 'reserved', addresses }]
   })
 }

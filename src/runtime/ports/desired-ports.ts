@@ -51,7 +51,8 @@ export const toDesiredPorts = (input: PortsInput): DesiredPorts[] =>
         .filter((replica) => replica.project === project && replica.service === name)
         .map((replica) => ({ ...replica, ...input.observed.replicas.get(replica.id) }))
       const readyElsewhere = input.readyElsewhere(service)
-      const backends = findLocalBackends(replicas, readyElsewhere)
+      // Only the router knows the primary, and resets the connections to a former one.
+      const backends = spec.primary ? [] : findLocalBackends(replicas, readyElsewhere)
       const isServing = replicas.some(({ container }) => container?.State.Running)
       const owner = chooseOwner(assignment, input.isFirstElsewhere(service), isServing)
       return {

@@ -28,6 +28,10 @@ export type ServiceAssignment = {
   numbers: readonly number[]
   /** Replicas up to this number may be updated. Absent: all of them. */
   updateUpTo?: number
+  /** The replicas that must not be updated yet, whatever `updateUpTo` says. */
+  keeps?: readonly number[]
+  /** For members: the service has never been ready with its present volumes. */
+  isFounding?: boolean
   /** By replica number: what it waits for before it starts. */
   waitingFor?: Readonly<Record<number, readonly string[]>>
   /** By replica number. Absent unless the service has shared `pre_start` hooks. */

@@ -16,6 +16,8 @@ export type ObservedReplica = {
   isReady: boolean
   /** It was ready under the host's previous node, and is being probed again. */
   wasReady?: boolean
+  /** It passes the check of `x-serfnode.primary`. */
+  isPrimary?: boolean
   /** Its container is about to get the replica's name. */
   awaitsName?: boolean
   /** Its container has run since this agent started. */
@@ -56,6 +58,7 @@ export const toObservedReplica = (
   {
     container,
     isReady,
+    isPrimary = false,
     wasReady = false,
     awaitsName = false,
     isRestarting = false,
@@ -63,6 +66,7 @@ export const toObservedReplica = (
   }: {
     container: ContainerInspect | undefined
     isReady: boolean
+    isPrimary?: boolean
     wasReady?: boolean
     awaitsName?: boolean
     isRestarting?: boolean
@@ -75,6 +79,7 @@ export const toObservedReplica = (
     status: { ...withActualImage(result, container), ...(isRestarting && { restarting: true }) },
     hasRun: hasRun(result),
     isReady: isReady && !isLeftBehind(result),
+    ...(isPrimary && { isPrimary }),
     ...(wasReady && { wasReady }),
     ...(awaitsName && { awaitsName }),
     ...failure,

@@ -27,6 +27,8 @@ export type ReplicaReport = {
   isReady: boolean
   /** It was ready under the host's previous node, and is being probed again. */
   wasReady?: boolean
+  /** One of its containers passes the check of `x-serfnode.primary`. */
+  isPrimary?: boolean
   status: TaskStatus
   /** The best that any of its containers can offer for connections. */
   serves?: 'ready' | 'runs'
@@ -81,6 +83,7 @@ export const toReplicaReports = ({
     if (container?.State.Running && replica.intent !== 'drain' && report.serves !== 'ready') {
       report.serves = isReady ? 'ready' : 'runs'
     }
+    if (observed.isPrimary) report.isPrimary = true
     reports.set(replicaKey(replica), report)
   }
   return reports

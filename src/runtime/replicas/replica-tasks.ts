@@ -12,6 +12,7 @@ import type { DesiredContainer, Task, TaskDependency } from '../reconciler/task.
 import { newApiToken, withApiAccess } from './api-access.ts'
 import type { HostAssignments } from './assignments.ts'
 import { joinNamespaces, type OwnerContext } from './join-namespaces.ts'
+import { asMember } from './member-files.ts'
 import { type ReplicaEnvironment, replicaContainer, replicaName } from './replica-container.ts'
 import { findImageFetch } from './required-images.ts'
 import { PORT_PUBLISHER, type Replica } from './rollout.ts'
@@ -25,6 +26,8 @@ export type ReplicaTaskContext = ReplicaEnvironment & {
   /** By replica id. */
   networking?: ReadonlyMap<string, ReplicaNetworking>
   owners?: OwnerContext
+  /** The file of a member, or none. */
+  memberFiles?: ((replica: Replica) => FileToWrite[]) | undefined
   /** Renders the templates of a replica. */
   renderFiles?: ((replica: Replica) => Promise<readonly FileToWrite[]>) | undefined
   /** Resolves when the container `id` can have these host ports. */
@@ -66,7 +69,12 @@ export const toReplicaTask = (replica: Replica, context: ReplicaTaskContext): Ta
 }
 
 const toDesiredContainer = (replica: Replica, context: ReplicaTaskContext): DesiredContainer => {
-  const plain = replicaContainer(replica, context)
+  const { body, files, ...container } = replicaContainer(replica, context)
+  const plain = {
+    ...container,
+    body: asMember(body, replica),
+    files: async () => [...((await files?.()) ?? []), ...(context.memberFiles?.(replica) ?? [])],
+  }
   const desired = replica.spec.uses_api
     ? { ...plain, body: withApiAccess(plain.body, newApiToken()) }
     : plain

@@ -160,8 +160,9 @@ const stopsFirst = (spec: ServiceSpec): boolean =>
   updateOrder(spec) === 'stop-first' || Boolean(spec.no_start || spec.replaces_at_once)
 
 /** A replica that is not running has nothing to lose, so it is updated out of turn. */
-const mustWaitForTurn = ({ slot, assignment: { updateUpTo }, containers }: SlotState): boolean =>
-  slot.number > (updateUpTo ?? slot.number) && containers.some(({ status }) => status === 'running')
+const mustWaitForTurn = ({ slot: { number }, assignment, containers }: SlotState): boolean =>
+  (number > (assignment.updateUpTo ?? number) || assignment.keeps?.includes(number) === true) &&
+  containers.some(({ status }) => status === 'running')
 
 /** A slot that is no longer assigned here drains, unless other services still need it. */
 const retireSlot = (state: SlotState, input: RolloutInput): RolloutDecision[] => {

@@ -22,6 +22,7 @@ import { createOwnPauses, type OwnPauses } from '../volumes/copies/own-pauses.ts
 import { dependsOnConnections, describeUnconfirmedDrains } from './drain.ts'
 import { createFence } from './fence.ts'
 import { toOwnerContext } from './join-namespaces.ts'
+import { createMemberFiles } from './member-files.ts'
 import {
   assignedImages,
   createEngineCache,
@@ -33,6 +34,7 @@ import { type ObservedReplica, toObservedReplica } from './observed-replicas.ts'
 import { createOutcomeKeeper, type OutcomeKeeper } from './outcomes/outcome-keeper.ts'
 import type { DesiredReplicas, HostObservation } from './pass-types.ts'
 import { createPortProbes } from './port-probes.ts'
+import { createPrimaryProbes } from './primary-probes.ts'
 import { isReady, servingAddresses } from './readiness.ts'
 import { createNameKeeper, planRenames } from './renames.ts'
 import { HOST_VOLUME_SCOPE } from './replica-container.ts'
@@ -120,6 +122,8 @@ const createReplicaSource = (
     signal,
   })
   const portProbes = createPortProbes(options, reconciler)
+  const primaryProbes = createPrimaryProbes(options, wake)
+  const memberFiles = createMemberFiles(options)
   const statusTracker = createStatusTracker(log, monotonicNow)
   const names = createNameKeeper(docker, log)
   const networks = createReplicaNetworks({ docker, log, signal, routing, extraEndpoints, wake })
@@ -199,6 +203,7 @@ const createReplicaSource = (
     const { containers, inspects, assignments, images } = observation
     const fetching = fetchMissingImages(observation)
     const rollout = advanceRollout(observation)
+    memberFiles.onAssigned(assignments)
     const network = networks.plan({ ...observation, replicas: rollout.replicas, fetching })
     const takenNames = new Set(containers.map(({ name }) => name))
     const context = {
@@ -213,6 +218,7 @@ const createReplicaSource = (
       logConfig: options.logConfig(),
       waitForPorts: options.waitForPorts,
       renderFiles: options.renderFiles,
+      memberFiles: memberFiles.filesOf,
     }
     const replicas = new Map(rollout.replicas.map((replica) => [replica.id, replica]))
     const tasks = [...replicas.values()].map((replica) => toReplicaTask(replica, context))
@@ -244,6 +250,7 @@ const createReplicaSource = (
       const details = {
         container: inspects.get(containerId),
         isReady: readyIds.includes(containerId),
+        isPrimary: primaryProbes.passes(result.decision.container),
         wasReady: portProbes.isProbedAgain(containerId),
         awaitsName: unnamed.some((rename) => rename.containerId === containerId),
         isRestarting: requests.isRestarting(result.decision.container),
@@ -263,6 +270,7 @@ const createReplicaSource = (
 
   const report = (desired: DesiredReplicas, result: PassResult): number => {
     portProbes.sync(desired)
+    primaryProbes.sync(desired)
     const readyIds = desired.containers.filter(isContainerReady).map(({ id }) => id)
     publish(desired, result, readyIds)
     // The rollout was planned with the readiness from before this pass, so a change needs another
@@ -279,6 +287,7 @@ const createReplicaSource = (
     report,
     afterStepsStarted: async (desired) => {
       await outcomes.save()
+      await memberFiles.refresh(desired)
       const due = pendingRenames(desired).filter(
         ({ replicaId }) => !memory.activeSteps.has(replicaId),
       )

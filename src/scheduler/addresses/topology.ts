@@ -16,6 +16,8 @@ import { toCatalogPorts } from '../catalog-ports.ts'
 import { PHASE_RANKS } from '../claim-precedence.ts'
 import { isLeftBehind } from '../custody/handovers.ts'
 import { isDown } from '../liveness.ts'
+import { findPrimary } from '../members/primary.ts'
+import { listMembers } from '../members/ready-members.ts'
 import { isOwnerUp } from '../slots.ts'
 import { type Claim, findRouteTargets, type HostRecord, type ServiceRecord } from '../state.ts'
 import type { ClusterView } from '../view.ts'
@@ -157,6 +159,12 @@ const collectEndpoints = (context: TopologyContext): Map<string, TopologyEndpoin
   const { self, state, liveness } = context.view
   const groups = new Map<string, TopologyEndpoint[]>()
   const readyOwners = findReadyOwners(context.view)
+  const isSecondary = (endpoint: ContainerEndpoint, hostId: string): boolean => {
+    if (!state.services.get(endpoint.service)?.spec.primary) return false
+    const primary = findPrimary(listMembers(context.view, endpoint.service), liveness)
+    const isChosen = primary?.key === replicaKeyOfId(endpoint.id) && primary.owner?.host === hostId
+    return !(isChosen && endpoint.isPrimary)
+  }
   for (const [id, host] of state.hosts) {
     const remote = isDown(liveness.get(id)) ? 'lost' : 'remote'
     const location = id === self ? 'local' : remote
@@ -168,6 +176,7 @@ const collectEndpoints = (context: TopologyContext): Map<string, TopologyEndpoin
       group.push({
         ...endpoint,
         ...(isSuperseded && { state: 'draining' }),
+        ...(isSecondary(endpoint, id) && { isSecondary: true }),
         addresses: ownedAddresses(endpoint, id, context),
         location,
       })

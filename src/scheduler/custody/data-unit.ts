@@ -1,5 +1,7 @@
 // The services and volumes that can only move together.
 
+import { toReplicaKey } from '../../lib/replica-key.ts'
+import { listNamedVolumes, memberOfVolume, mountsNamedVolume } from '../../spec/service/members.ts'
 import { isJob, type ServiceSpec } from '../../spec/service/service-spec.ts'
 import type { StandbyPolicy } from '../../spec/service/standby.ts'
 import { findGroups } from '../groups/namespace-groups.ts'
@@ -33,7 +35,7 @@ export const listDirectUsers = (
 ): string[] =>
   [...services].flatMap(([serviceKey, { spec, deleting }]) => {
     const isUsed = ({ name, service, anonymous }: DataVolume): boolean =>
-      anonymous ? service === serviceKey : spec.placement.volumes.includes(name)
+      anonymous ? service === serviceKey : mountsNamedVolume(spec, name)
     return !deleting && volumes.some(isUsed) ? serviceKey : []
   })
 
@@ -72,6 +74,20 @@ export const findStandbyPolicy = (
     .map((name) => findProtection(state, name)?.standby)
     .find(Boolean)
 
+/** Of the volumes of members, only those of this host's: it may still have an old one of another. */
+const listMountedOn = (
+  state: ClusterState,
+  serviceKey: string,
+  hostId: string,
+): readonly string[] => {
+  const spec = state.services.get(serviceKey)?.spec
+  if (!spec?.members) return spec?.placement.volumes ?? []
+  const claims = state.hosts.get(hostId)?.claims ?? {}
+  return listNamedVolumes(spec).filter(
+    (name) => claims[toReplicaKey(serviceKey, memberOfVolume(spec, name) ?? 0)],
+  )
+}
+
 /** The volumes of those services whose current data is on the host, or was until it was lost. By name. */
 export const listVolumesOn = (
   state: ClusterState,
@@ -80,7 +96,7 @@ export const listVolumesOn = (
 ): DataVolume[] => {
   const recorded = [...state.volumes.values()].filter(({ host }) => host === hostId)
   const named = serviceKeys.flatMap((service) =>
-    (state.services.get(service)?.spec.placement.volumes ?? [])
+    listMountedOn(state, service, hostId)
       .filter(
         (name) =>
           state.hosts.get(hostId)?.data.includes(name) ||

@@ -1,7 +1,8 @@
 // Which host has the current generation of a volume. The handover with the highest one decides, so
 // neither a clock nor the order in which records arrive matters.
 
-import { toReplicaKey } from '../../lib/replica-key.ts'
+import { parseReplicaId, toReplicaKey } from '../../lib/replica-key.ts'
+import { replicaVolumes } from '../../spec/service/members.ts'
 import { copyName } from '../../spec/service/volume-copies.ts'
 import type { NamespaceGroup } from '../groups/namespace-groups.ts'
 import { type Claim, type ClusterState, type ServiceRecord, volumeKey } from '../state.ts'
@@ -22,7 +23,8 @@ export const usesVolume = (
     volume.anonymous
       ? spec.placement.has_data &&
         key === toReplicaKey(volume.service ?? '', volume.anonymous.number)
-      : !spec.placement.is_global && spec.placement.volumes.includes(volume.name),
+      : !spec.placement.is_global &&
+        replicaVolumes(spec, parseReplicaId(key).number).includes(volume.name),
   )
 }
 

@@ -6,6 +6,7 @@ import type { ServiceAssignment } from '../../runtime/replicas/assignments.ts'
 import { folderName, toConvertStep } from '../../spec/service/folder-conversion.ts'
 import { isJob } from '../../spec/service/service-spec.ts'
 import { quorumMargin } from '../liveness.ts'
+import { mayStop } from '../members/planned-stops.ts'
 import { isAtRest, type Slot } from '../slots.ts'
 import { type ClusterState, hostName } from '../state.ts'
 import type { ClusterView } from '../view.ts'
@@ -50,14 +51,21 @@ const AWAITS_NEWER_DATA: DataHold = {
   stops: false,
 }
 
-type HoldContext = HoldView & { replica: VolumeUser; hostId: string; custody: HostCustody }
+type HoldContext = HoldView & {
+  replica: VolumeUser
+  hostId: string
+  custody: HostCustody
+  mayStop: boolean
+}
 
 type HoldRule = (context: HoldContext) => DataHold | undefined
 
+/** Without `mayStop`, a move waits: the replica is a member that the others cannot spare yet. */
 export const findDataHold = (
   replica: VolumeUser,
   hostId: string,
   { state, liveness }: HoldView,
+  mayStop = true,
 ): DataHold | undefined => {
   const { hosts, handovers, conversions } = state.custody
   if (hosts.size + handovers.length + conversions.size === 0) return undefined
@@ -66,6 +74,7 @@ export const findDataHold = (
     liveness,
     replica,
     hostId,
+    mayStop,
     custody: state.custody.hosts.get(hostId) ?? EMPTY_CUSTODY,
   }
   const holds = HOLD_RULES.flatMap((rule) => rule(context) ?? [])
@@ -194,13 +203,12 @@ const unsyncedBesideCopy: HoldRule = ({ state, replica, hostId, custody }) => {
   return others.some((id) => !asked.includes(id)) ? AWAITS_NEWER_DATA : undefined
 }
 
-const lastPassOfMove: HoldRule = ({ state, replica, custody }) => {
+const lastPassOfMove: HoldRule = ({ state, replica, custody, mayStop }) => {
   const move = concerning(custody.moves, replica).find(
     ({ phase }) => phase === 'stopping' || phase === 'committing',
   )
-  return (
-    move && { awaits: `its move to ${hostName(state, move.to)}`, stops: true, text: move.error }
-  )
+  const stops = mayStop || move?.allowsOutage === true
+  return move && { awaits: `its move to ${hostName(state, move.to)}`, stops, text: move.error }
 }
 
 /** A power cut may have come between the decision and its handover, which a peer may have all the same. */
@@ -270,7 +278,8 @@ export const withDataHolds = (
     : assignment
   for (const slot of slots) {
     const claim = state.hosts.get(self)?.claims[slot.key]
-    const hold = claim && findDataHold(slot, self, view)
+    const hold =
+      claim && findDataHold(slot, self, view, !slot.service.spec.members || mayStop(slot, view))
     if (!hold) continue
     // A replica at rest must stay so, and a job is left to finish.
     const stops = hold.stops && !slot.run && !isAtRest(claim, slot.service)

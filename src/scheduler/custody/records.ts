@@ -88,6 +88,8 @@ export const MOVE_PHASES = [
 const DataMoveSchema = v.object({
   ...transferEntries,
   phase: v.picklist(MOVE_PHASES),
+  /** It stops a member even if its service needs it. */
+  allowsOutage: v.optional(v.boolean()),
   pass: v.optional(IntegerSchema),
   totalBytes: v.optional(FiniteNumberSchema),
   sentBytes: v.optional(FiniteNumberSchema),

@@ -5,6 +5,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { Table } from '../../cluster/store/table.ts'
 import { isInProject, splitServiceKey, toServiceKey } from '../../lib/replica-key.ts'
 import { diffSpecs } from '../../spec/service/diff-specs.ts'
+import { listNamedVolumes } from '../../spec/service/members.ts'
 import type { ProjectSpec, ServiceSpec } from '../../spec/service/service-spec.ts'
 import { constraintCapability } from '../../spec/versions/capabilities.ts'
 import { placeReplicas } from '../choose-host.ts'
@@ -73,7 +74,7 @@ export const previewProject = (
     // No empty volume takes the place of one that is gone.
     ...[...current.state.volumes.values()].filter(isLost).map(({ name }) => name),
   ])
-  const mounted = edits.flatMap(([, { spec }]) => (spec.replicas > 0 ? spec.placement.volumes : []))
+  const mounted = edits.flatMap(([, { spec }]) => listNamedVolumes(spec))
   const elsewhere = after.slots.flatMap(({ key, service, target }) =>
     isInProject(key, project) &&
     service.spec.placement.has_data &&
@@ -172,5 +173,7 @@ const schedulingSettings = (spec: ServiceSpec): Record<string, unknown> => {
     schedule: spec.schedule,
     autoscale: spec.autoscale,
     standby: spec.standby,
+    members: spec.members?.needs,
+    primary: spec.primary,
   }
 }

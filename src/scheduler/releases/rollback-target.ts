@@ -1,4 +1,5 @@
 import type { NextStep } from '../../lib/steps.ts'
+import { withoutOutage } from '../../spec/service/members.ts'
 import {
   type ClusterState,
   previousVersion,
@@ -32,6 +33,6 @@ export const findRollbackTarget = (
     }
   }
   // `create` deployed it, but a rollback starts it.
-  const { no_start: _, replaces_at_once: __, ...spec } = kept.spec
+  const { no_start: _, replaces_at_once: __, ...spec } = withoutOutage(kept.spec)
   return { spec, home: kept.home }
 }

@@ -1,9 +1,10 @@
 // Keeps a replica from starting while a volume that it has used is gone, and says what to do.
 
-import { toReplicaKey } from '../../lib/replica-key.ts'
+import { parseReplicaId, toReplicaKey } from '../../lib/replica-key.ts'
 import type { Advice, NextStep } from '../../lib/steps.ts'
 import { shellQuote } from '../../lib/strings.ts'
 import type { ServiceAssignment } from '../../runtime/replicas/assignments.ts'
+import { replicaVolumes } from '../../spec/service/members.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import { findMainService } from '../custody/data-unit.ts'
 import { findHolder } from '../custody/handovers.ts'
@@ -26,13 +27,13 @@ export const isLost = ({ state }: Pick<VolumeRecord, 'state'>): boolean =>
 export const findVolumes = (
   { volumes }: ClusterState,
   replicaKey: string,
-  { placement }: ServiceSpec,
+  spec: ServiceSpec,
 ): VolumeRecord[] =>
-  placement.has_data
+  spec.placement.has_data
     ? [...volumes.values()].filter(({ name, service, anonymous }) =>
         anonymous
           ? toReplicaKey(service, anonymous.number) === replicaKey
-          : placement.volumes.includes(name),
+          : replicaVolumes(spec, parseReplicaId(replicaKey).number).includes(name),
       )
     : []
 
@@ -114,6 +115,20 @@ export const describeLoss = (volume: VolumeRecord, state: ClusterState): Advice 
       steps: [toUpStep('when its data is complete, run')],
     }
   const other = findSubstituteHost(state, volume)
+  const isCopied = [...state.volumes.values()].some(
+    (each) =>
+      volume.isFounded && each.service === volume.service && each.isFounded && !isLost(each),
+  )
+  if (isCopied && state.hosts.has(volume.host))
+    return {
+      text: `${subject} is gone from ${host}`,
+      steps: [
+        {
+          text: 'to let its member fill again from the others',
+          command: `serfnode volume forget ${name}`,
+        },
+      ],
+    }
   const forgetting = {
     text: `or accept ${other ? `the one on ${hostName(state, other)}` : 'an empty one'}`,
     command: `serfnode volume forget ${name}`,

@@ -3,10 +3,12 @@
 // Other hosts have copies, which is how a host that was wiped learns what it had.
 
 import { replicaService, toReplicaKey } from '../../lib/replica-key.ts'
+import { mountsNamedVolume, replicaVolumes } from '../../spec/service/members.ts'
 import { isJob, type ServiceSpec } from '../../spec/service/service-spec.ts'
 import { isAwaitedVolume } from '../custody/conversions.ts'
 import { findOpenHandover } from '../custody/handovers.ts'
 import { isOrphaned } from '../custody/orphaned-volumes.ts'
+import { hasBeenFounded } from '../members/founding.ts'
 import { type ClusterState, type ServiceRecord, type VolumeRecord, volumeKey } from '../state.ts'
 import { type ClusterView, isSyncing } from '../view.ts'
 import { createRewindDetector } from './rewound-volumes.ts'
@@ -66,6 +68,8 @@ export const createVolumeTracker = (saved: ClusterState, self: string) => {
       })
       const { isRewound: _, ...rest } = record
       if (state !== record.state) changes.set(key, state && { ...rest, state })
+      else if (state === 'used' && !record.isFounded && hasBeenFounded(record, view))
+        changes.set(key, { ...record, isFounded: true })
     }
     for (const mount of local.mounts) {
       const key = volumeKey(self, mount.name)
@@ -109,7 +113,7 @@ export const mountsVolume = (
   { spec, rollbackTarget, deleting }: ServiceRecord,
   name: string,
 ): boolean =>
-  !deleting && [spec, rollbackTarget].some((each) => each?.placement.volumes.includes(name))
+  !deleting && [spec, rollbackTarget].some((each) => each && mountsNamedVolume(each, name))
 
 /** Its replica has a container without it, or the volume was moved to another host. */
 const isSuperseded = (
@@ -120,12 +124,12 @@ const isSuperseded = (
   const { name, service, anonymous } = record
   if (anonymous) return containers.has(toReplicaKey(service, anonymous.number))
   return view.slots.some(
-    ({ owner, globalHost, service: { spec } }) =>
+    ({ owner, globalHost, number, service: { spec } }) =>
       owner !== undefined &&
       owner.host !== view.self &&
       globalHost === undefined &&
       record.state === 'unused' &&
-      spec.placement.volumes.includes(name) &&
+      replicaVolumes(spec, number).includes(name) &&
       view.state.volumes.get(volumeKey(owner.host, name))?.state === 'used',
   )
 }

@@ -14,6 +14,7 @@ import {
 import type { TemplateSettings } from '../types.ts'
 import { toDependencies, withJobSettings } from './dependencies.ts'
 import { type HookImages, toServiceHooks } from './hooks.ts'
+import { withMembers } from './members.ts'
 import type { ComposeMount, ComposePort, ComposeProject, ComposeService } from './model.ts'
 import { toMounts } from './mounts.ts'
 import { tcpPorts, toPortBindings } from './networks/ports.ts'
@@ -89,6 +90,7 @@ export const assembleSpec = (
     ...(files.some(({ path }) => isCopyUseless(body.host, path)) ? ['file mounts'] : []),
     ...(connection.fingerprint ? [connection.fingerprint] : []),
     ...Object.entries(extensions),
+    ...(service['x-serfnode']?.members ? ['members'] : []),
   ]
   const standby = toStandbyPolicy(project, service)
   const spec = withJobSettings(project, name, {
@@ -114,7 +116,7 @@ export const assembleSpec = (
     restart: toRestartPolicy(service),
     in_place: connection.isExclusive || mustStopFirst(project, service, image),
   })
-  return withUnhealthyRestarts(project, name, withPolicies(service, spec))
+  return withUnhealthyRestarts(project, name, withPolicies(service, withMembers(service, spec)))
 }
 
 export const toIdentityFields = (image: ServiceImageInfo): Omit<ImageIdentity, 'image'> => ({

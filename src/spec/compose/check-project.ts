@@ -3,6 +3,7 @@
 
 import { sharedService } from '../keys/key.ts'
 import type { KeyPath } from './compose-value.ts'
+import { findMemberConflicts, findSwarmMembers } from './members.ts'
 import type { ComposeProject, ComposeService } from './model.ts'
 import { type Finding, findIf } from './parse/context.ts'
 import { replicaCount } from './placement.ts'
@@ -166,6 +167,11 @@ const canUseStandby: Rule = (service, { project }) => {
   return obstacle ? [{ path: ['volumes'], message: obstacle.text, steps: obstacle.steps }] : []
 }
 
+const canHaveMembers: Rule = (service, { project }) => [
+  ...findMemberConflicts(service, project),
+  ...findSwarmMembers(service, project).map((finding) => ({ ...finding, isHarmless: true })),
+]
+
 const RULES: readonly Rule[] = [
   hasImage,
   resourcesExist,
@@ -179,6 +185,7 @@ const RULES: readonly Rule[] = [
   scheduleRunsOnce,
   awaitsNoSchedule,
   canUseStandby,
+  canHaveMembers,
 ]
 
 /** Finds a cycle in `depends_on`. The first name is repeated at the end. */

@@ -228,6 +228,9 @@ export type ServiceExtension = SerfnodeExtension & {
   schedule?: ComposeSchedule
   autoscale?: ComposeAutoscale
   ingress?: ComposeRoute[]
+  members?: boolean | { needs: number }
+  /** `http` is like `:8008/primary`. */
+  primary?: { http: string }
 }
 
 export type ProjectExtension = SerfnodeExtension &

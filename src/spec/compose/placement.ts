@@ -15,7 +15,11 @@ export const parseConstraint = (text: string): PlacementConstraint | undefined =
 export const partitionPolicy = (
   project: ComposeProject,
   service: ComposeService,
-): 'both' | 'majority' => service['x-serfnode']?.on_cut ?? project['x-serfnode']?.on_cut ?? 'both'
+): 'both' | 'majority' => {
+  const { on_cut, members } = service['x-serfnode'] ?? {}
+  // Members find their own majority.
+  return on_cut ?? (members ? undefined : project['x-serfnode']?.on_cut) ?? 'both'
+}
 
 /**
  * Host paths that exist on every host and hold no data, so mounting them does not pin a service.

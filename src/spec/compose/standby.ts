@@ -12,7 +12,7 @@ import { toMilliseconds } from './units.ts'
 /** A copy may take this long, or fail and be repeated, without an alert. */
 const MIN_AGE_SLACK_MS = 300_000
 
-const listVolumeKeys = ({ volumes = [] }: ComposeService): string[] =>
+export const listVolumeKeys = ({ volumes = [] }: ComposeService): string[] =>
   volumes.flatMap(({ type, source }) => (type === 'volume' && source) || [])
 
 const listStandbys = (project: ComposeProject, keys: readonly string[]): ComposeStandby[] =>

@@ -14,6 +14,7 @@ import {
 } from '../../lib/json-schemas.ts'
 import type { RestartPolicy, TemplateSettings, UnhealthyRestarts } from '../types.ts'
 import { ServiceHooksSchema } from './hooks.ts'
+import { MembersSchema, PrimaryCheckSchema } from './members.ts'
 import { MountedPathSchema } from './mounted-paths.ts'
 import { hasFixedAddress, ServiceNetworkingSchema } from './networking.ts'
 import { AutoscaleSchema, ScheduleSchema } from './policies.ts'
@@ -173,6 +174,9 @@ export const ServiceSpecSchema = v.object({
   autoscale: v.optional(AutoscaleSchema),
   /** That of its volumes. It does not count towards `version`. */
   standby: v.optional(StandbySchema),
+  members: v.optional(MembersSchema),
+  /** It does not count towards `version`. */
+  primary: v.optional(PrimaryCheckSchema),
   /** They do not count towards `version`. Absent in the specs of older releases. */
   variables: v.optional(VariableNamesSchema),
   /** The name of a service of the project; see `isOneOffSpec`. */
@@ -218,9 +222,9 @@ export const isOneOffSpec = ({ one_off_of }: ServiceSpec): boolean => one_off_of
 /** The hosts deploy it themselves. Each runs it from its node's image, also while it is drained. */
 export const isSystemSpec = ({ system }: ServiceSpec): boolean => system !== undefined
 
-/** The default, without `restart_unhealthy`: what is to run once is not restarted for its health. */
+/** The default, without `restart_unhealthy`: what is to run once is not restarted for its health, nor is a member, which may be catching up. */
 export const isRestartedWhenUnhealthy = (spec: ServiceSpec): boolean =>
-  spec.restart.policy !== 'no' && !isJob(spec)
+  spec.restart.policy !== 'no' && !isJob(spec) && !spec.members
 
 /** What the service uses of the host where `serfnode up` ran, such as `path /srv/shop/conf`. */
 export const hostBoundResources = ({ placement }: ServiceSpec): readonly string[] =>

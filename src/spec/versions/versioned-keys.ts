@@ -40,6 +40,8 @@ export const VERSIONED_KEYS = {
   'replace-timeout': { key: 'up --timeout', since: '1.1.0', inService: (spec) => spec.replace_timeout !== undefined },
   'missing-variables': { key: 'missing_variables', since: '1.10.0' },
   'acme-resolvers': { key: 'x-serfnode.acme_dns.resolvers', since: '1.11.0', inProject: ({ ingress }) => ingress?.acme_dns?.resolvers?.length },
+  members: { key: 'x-serfnode.members', since: '1.13.0', inService: (spec) => spec.members },
+  primary: { key: 'x-serfnode.primary', since: '1.13.0', inService: (spec) => spec.primary },
 } as const satisfies Record<string, VersionedKey>
 
 export type Capability = keyof typeof VERSIONED_KEYS

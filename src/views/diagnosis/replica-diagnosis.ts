@@ -38,6 +38,7 @@ export const diagnoseReplica = (
     if (diagnosis) return diagnosis
   }
   const host = findHost(replica.host)
+  if (replica.members_needed && host?.state === 'drained') return { state: 'stopped', host }
   return { state: host && replica.stuck === undefined ? 'starting' : 'waiting', host }
 }
 

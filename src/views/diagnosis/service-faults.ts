@@ -75,25 +75,37 @@ const findOutage = (
   const verdicts = replicas.map((replica) => findFailing(replica, input))
   const failing = verdicts.flatMap((verdict) => verdict ?? [])
   const isNowhere = replicas.length === 0 && service.state === 'failed'
-  if (failing.length === 0 && !isNowhere) return undefined
   const working = replicas.filter(
     ({ ready, predecessor }, index) => (ready || predecessor) && !verdicts[index],
   ).length
+  const needed = service.members_needed ?? 1
+  const isDown = working < needed || service.has_primary === false
+  const lacksPrimary = service.has_primary === false && working >= needed
+  if (failing.length === 0 && !isNowhere && !lacksPrimary) return undefined
   const looping = failing.find(({ state }) => state === CRASH_LOOP)
   const [kind, phrase] = looping
     ? (['crash-loop', 'is in a crash loop'] as const)
-    : working === 0
+    : isDown
       ? (['service-down', 'is down'] as const)
-      : (['service-degraded', `has ${working} of ${replicas.length} replicas ready`] as const)
+      : (['service-degraded', `has ${describeReady(service, working, replicas.length)}`] as const)
   const { detail, steps } = looping ?? failing[0] ?? {}
   const hasLog = failing.some((each) => each.hasLog)
   const isOwnFault = failing.some(({ hosts }) => hosts.length === 0)
   return {
     ...about(service),
     kind,
-    severity: working === 0 ? 'critical' : 'warning',
+    severity: isDown ? 'critical' : 'warning',
     summary: `${key} ${phrase}`,
-    detail: detail ?? service.trouble?.reason,
+    detail:
+      [
+        lacksPrimary && 'no replica passes its check of the primary',
+        working > 0 &&
+          working < needed &&
+          `it has ${describeReady(service, working, replicas.length)}`,
+        detail ?? service.trouble?.reason,
+      ]
+        .filter(Boolean)
+        .join('; ') || undefined,
     steps: [adviseReading(key, hasLog)],
     remedies: detail ? steps : service.trouble?.steps,
     causes: isOwnFault
@@ -101,6 +113,11 @@ const findOutage = (
       : failing.flatMap(({ hosts }) => hosts.map(({ id }) => hostFaultId(id))),
   }
 }
+
+const describeReady = ({ members_needed }: ServiceView, ready: number, total: number): string =>
+  members_needed === undefined
+    ? `${ready} of ${total} replicas ready`
+    : `${ready} of ${total} members ready, and needs ${members_needed}`
 
 /** Undefined if it works, is on its way, or has been stopped by a user. */
 const findFailing = (

@@ -49,8 +49,12 @@ export const ReplicaSchema = v.strictObject({
   service: v.string(),
   number: CountSchema,
   ready: v.boolean(),
-  /** It is being placed, or migrates to `host`. */
+  /** It is being placed, migrates to `host`, or is a member that a drain has yet to stop. */
   moving: v.boolean(),
+  members_needed: v.optional(described(CountSchema, 'For a member: how many its service needs.')),
+  primary: v.optional(
+    described(v.boolean(), "For a service with `primary`: whether the service's name leads to it."),
+  ),
   host: v.optional(describedString('The id of its host.')),
   only: v.optional(describedString('For a global service: the id of the host that it belongs to.')),
   why: v.optional(describedString('The scheduling rule that chose the host.')),
@@ -129,6 +133,7 @@ export const PlacementSchema = v.strictObject({
           project: v.string(),
           service: describedString('The service that mounted it first.'),
           number: v.optional(described(CountSchema, 'For an anonymous volume: its replica.')),
+          member: v.optional(described(CountSchema, 'For the volume of a member: its number.')),
           rewound: v.optional(
             described(v.boolean(), 'Its standby copy may be newer, so `up` does not end the wait.'),
           ),

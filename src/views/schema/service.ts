@@ -41,6 +41,8 @@ export const ProjectServiceSchema = v.strictObject({
   state: v.picklist(['ready', 'starting', 'updating', 'stopping', 'stopped', 'failed']),
   wanted: described(CountSchema, 'The desired number of replicas.'),
   ready: described(CountSchema, 'The number of replicas that receive connections.'),
+  members_needed: v.optional(described(CountSchema, 'With `members`: how many must be ready.')),
+  has_primary: v.optional(described(v.boolean(), 'With `primary`: a replica passes that check.')),
   trouble: v.optional(
     described(
       v.strictObject({

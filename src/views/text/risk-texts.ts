@@ -73,6 +73,16 @@ export const RISK_TEXTS = {
     'wait for it with',
     { command: 'serfnode volume copy SERVICE' },
   ],
+  'unready-member': [
+    'no member to spare while SUBJECT is not ready',
+    'see what it waits for with',
+    { command: 'serfnode explain SERVICE' },
+  ],
+  'few-members': [
+    'it needs all its members, of which it has SUBJECT',
+    'with three hosts, scale: 3 and the default of members.needs, run',
+    { command: 'serfnode up' },
+  ],
   quorum: [
     'no majority of the hosts would be left',
     'start a host, or run',

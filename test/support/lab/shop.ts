@@ -20,7 +20,7 @@ while (1) {
   my $line = my $first = <$client>;
   $line = <$client> while $line =~ /\\S/;
   my $text = "$ENV{TEXT} $ENV{HOSTNAME}";
-  if ($first =~ m{/(\\w+) }) {
+  if ($first =~ m{/([\\w-]+) }) {
     my $other = IO::Socket::INET->new(PeerAddr => $1, PeerPort => 80) or exit;
     print $other "GET / HTTP/1.0\\r\\n\\r\\n";
     local $/;

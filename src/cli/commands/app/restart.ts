@@ -13,13 +13,14 @@ import {
 } from '../../../operations/lifecycle/start-selection.ts'
 import type { ProjectOptions } from '../../../operations/project/find-project.ts'
 import { argument, defineCommand } from '../../command.ts'
-import { noDepsOption, stopTimeoutOption } from '../../options/lifecycle.ts'
+import { allowOutageOption, noDepsOption, stopTimeoutOption } from '../../options/lifecycle.ts'
 import { projectOptions } from '../../options/project.ts'
 
 type RestartCommandOptions = ProjectOptions & {
   services: string[]
   deps: boolean
   timeout?: number
+  allowOutage?: boolean
 }
 
 export const restart = defineCommand<RestartCommandOptions>({
@@ -27,10 +28,10 @@ export const restart = defineCommand<RestartCommandOptions>({
   description:
     'Restarts one replica at a time, and waits until it is ready. Then restarts the services that depend on these with restart: true. A job is restarted only if it is named. In the folder of the project, the files of configs and secrets are read again. Changes to the Compose file are not applied; use serfnode up for that.',
   arguments: [argument('[services...]', 'services or container names; default: the whole project')],
-  options: [...projectOptions(), noDepsOption(), stopTimeoutOption()],
+  options: [...projectOptions(), noDepsOption(), stopTimeoutOption(), allowOutageOption()],
   examples: [['serfnode restart web', 'all replicas of web']],
   runsIn: 'anywhere',
-  run: async ({ services, deps, timeout, ...options }, context) => {
+  run: async ({ services, deps, timeout, allowOutage, ...options }, context) => {
     await requireHost(context)
     const selection = await selectNamedTargets(services, options, context)
     await requireAnsweringNode(selection)
@@ -43,6 +44,7 @@ export const restart = defineCommand<RestartCommandOptions>({
     const restarted: string[] = []
     const problems = await restartReplicas(selection.control, targets, {
       timeoutS: timeout,
+      allowOutage,
       restartLinks,
       isRolling: true,
       onDone: ({ container }) => restarted.push(container),

@@ -10,10 +10,15 @@ import { stopNodeContainer } from '../../../runtime/children/stop-node-container
 import { argument, defineCommand, option } from '../../command.ts'
 import { exitCodeOfView } from '../../exit-code.ts'
 import { parseDurationOption } from '../../input/duration.ts'
-import { stopTimeoutOption } from '../../options/lifecycle.ts'
+import { allowOutageOption, stopTimeoutOption } from '../../options/lifecycle.ts'
 import { projectOptions } from '../../options/project.ts'
 
-type StopCommandOptions = ProjectOptions & { nodes: string[]; time?: number; timeout?: number }
+type StopCommandOptions = ProjectOptions & {
+  nodes: string[]
+  time?: number
+  timeout?: number
+  allowOutage?: boolean
+}
 
 export const stop = defineCommand<StopCommandOptions>({
   summary: 'stop services, or nodes with their children, without removing them',
@@ -26,6 +31,7 @@ export const stop = defineCommand<StopCommandOptions>({
       'how long to wait before a node or container is killed, such as 30 or 2m',
     ).argParser(parseDurationOption),
     stopTimeoutOption().conflicts('time'),
+    allowOutageOption(),
     ...projectOptions(),
   ],
   examples: [
@@ -34,7 +40,7 @@ export const stop = defineCommand<StopCommandOptions>({
     ['serfnode stop web1 web2 --time 1m', 'stop two nodes at once, with up to a minute for each'],
   ],
   runsIn: 'anywhere',
-  run: async ({ nodes: names, time, timeout, ...options }, context) => {
+  run: async ({ nodes: names, time, timeout, allowOutage, ...options }, context) => {
     const docker = await context.docker()
     const nodes = await findNodes(docker, names)
     const services = names.filter((name) => !isOnEngine(nodes, name))
@@ -57,7 +63,7 @@ export const stop = defineCommand<StopCommandOptions>({
       context.out.line(container)
     }
     const problems = finder
-      ? await stopReplicas(finder.control, replicas, { timeoutS, onDone })
+      ? await stopReplicas(finder.control, replicas, { timeoutS, allowOutage, onDone })
       : []
     const results = await Promise.allSettled(
       selectedNodes.map(async (node) => {

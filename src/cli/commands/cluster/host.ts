@@ -3,11 +3,12 @@
 import { requireHost } from '../../../connect/nodes/find-host.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
-import { drainHost } from '../../../operations/hosts/drain-host.ts'
-import { followMoves, hostPath, setHostDrained } from '../../../operations/hosts/follow-moves.ts'
+import { type DrainOptions, drainHost } from '../../../operations/hosts/drain-host.ts'
+import { followMoves, hostPath } from '../../../operations/hosts/follow-moves.ts'
 import { listVersionedHosts } from '../../../operations/hosts/host-versions.ts'
 import { argument, defineCommand, jsonOption } from '../../command.ts'
 import { withDataOption } from '../../options/hosts.ts'
+import { allowOutageOption } from '../../options/lifecycle.ts'
 import { renderHosts, VERSION_COLUMNS } from '../../output/replica-table.ts'
 
 export const hostLs = defineCommand<{ json?: boolean }>({
@@ -29,16 +30,16 @@ export const hostLs = defineCommand<{ json?: boolean }>({
   },
 })
 
-export const hostDrain = defineCommand<{ name: string; withData?: boolean }>({
+export const hostDrain = defineCommand<{ name: string } & DrainOptions>({
   summary: 'move the replicas off a host',
   description:
-    'The host stays in the cluster and gets no new replicas. Replicas with data stay where they are, unless you give --with-data.',
+    'The host stays in the cluster and gets no new replicas. Replicas with data stay where they are, unless you give --with-data. A member of a replicated service stops until the host is undrained; the command fails if its service needs it.',
   arguments: [argument('<name>', 'the host')],
-  options: [withDataOption()],
+  options: [withDataOption(), allowOutageOption()],
   examples: [['serfnode host drain h2', 'before maintenance; then: serfnode host undrain h2']],
   runsIn: 'anywhere',
-  run: async ({ name, withData }, context) =>
-    drainHost(await requireHost(context), name, withData, context),
+  run: async ({ name, ...options }, context) =>
+    drainHost(await requireHost(context), name, options, context),
 })
 
 export const hostUndrain = defineCommand<{ name: string }>({
@@ -48,7 +49,7 @@ export const hostUndrain = defineCommand<{ name: string }>({
   examples: [['serfnode host undrain h2', 'then, to move replicas back: serfnode rebalance']],
   runsIn: 'anywhere',
   run: async ({ name }, context) => {
-    await setHostDrained(await requireHost(context), name, false, context)
+    await followMoves(await requireHost(context), hostPath(name), { drained: false }, context)
     return 0
   },
 })

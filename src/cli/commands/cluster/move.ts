@@ -4,6 +4,7 @@ import { requireConsent } from '../../../operations/streams/confirm.ts'
 import { type PromoteRequest, promoteCopies } from '../../../operations/volumes/promote-copy.ts'
 import { type MoveRequest, requestMove } from '../../../operations/volumes/request-move.ts'
 import { argument, defineCommand, option } from '../../command.ts'
+import { allowOutageOption } from '../../options/lifecycle.ts'
 import { projectOptions } from '../../options/project.ts'
 
 export const move = defineCommand<MoveRequest>({
@@ -11,10 +12,14 @@ export const move = defineCommand<MoveRequest>({
   description:
     'Copies while the service runs, and stops it only for the last changes. Services that share a volume or a namespace with it move too. The old volumes are kept under another name. The move goes on if you close the command. See docs/data/moving.md.',
   arguments: [
-    argument('<service>', 'SERVICE or PROJECT/SERVICE'),
+    argument('<service>', 'SERVICE or PROJECT/SERVICE; or one member, such as db.2'),
     argument('[host]', 'default: one that fits'),
   ],
-  options: [option('--cancel', 'give up the move that is under way'), ...projectOptions()],
+  options: [
+    option('--cancel', 'give up the move that is under way'),
+    allowOutageOption(),
+    ...projectOptions(),
+  ],
   examples: [['serfnode move db h2', 'before you replace the machine of a database']],
   runsIn: 'anywhere',
   run: async (options, context) => {

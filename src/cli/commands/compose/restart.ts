@@ -14,18 +14,23 @@ import {
 import { argument } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
 import { dryRunOption, printPlannedChanges } from '../../compose/dry-run.ts'
-import { noDepsOption, stopTimeoutOption } from '../../options/lifecycle.ts'
+import { allowOutageOption, noDepsOption, stopTimeoutOption } from '../../options/lifecycle.ts'
 
-type RestartCommandOptions = { services: string[]; deps: boolean; timeout?: number }
+type RestartCommandOptions = {
+  services: string[]
+  deps: boolean
+  timeout?: number
+  allowOutage?: boolean
+}
 
 export const composeRestart = defineComposeCommand<RestartCommandOptions>({
   summary: 'restart the containers of services',
   description:
-    'Restarts all replicas of a service at once; serfnode restart takes one at a time. The files of configs and secrets are read again. Changes to the Compose file are not applied; use up for that.',
+    'Restarts all replicas of a service at once, unless they are members; serfnode restart takes one at a time. The files of configs and secrets are read again. Changes to the Compose file are not applied; use up for that.',
   arguments: [argument('[services...]', 'default: all, except jobs')],
-  options: [noDepsOption(), stopTimeoutOption(), dryRunOption()],
+  options: [noDepsOption(), stopTimeoutOption(), allowOutageOption(), dryRunOption()],
   examples: [['serfnode compose restart db', 'db, then what depends on it with restart: true']],
-  run: async ({ services, deps, timeout, ...options }, context) => {
+  run: async ({ services, deps, timeout, allowOutage, ...options }, context) => {
     const selection = await selectComposeTargets('restart', { services }, options, context)
     if (selection.targets.length === 0 && !selection.control.isPartial) return 0
     await requireAnsweringNode(selection)
@@ -40,6 +45,7 @@ export const composeRestart = defineComposeCommand<RestartCommandOptions>({
     await refreshServiceFiles(selection.control, options, targets)
     const problems = await restartReplicas(selection.control, targets, {
       timeoutS: timeout,
+      allowOutage,
       restartLinks,
       isRolling: false,
       onDone: reportAs('restart', context),

@@ -4,7 +4,7 @@ import { isLocalNode } from '../../../connect/nodes/local-node.ts'
 import { findNodes, isOnEngine, resolveNode } from '../../../connect/nodes/nodes.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { drainHost } from '../../../operations/hosts/drain-host.ts'
-import { setHostDrained } from '../../../operations/hosts/follow-moves.ts'
+import { followMoves, hostPath } from '../../../operations/hosts/follow-moves.ts'
 import { argument, type CommandContext, defineCommand } from '../../command.ts'
 import { runInNode } from '../../forward/run-in-node.ts'
 import { withDataOption } from '../../options/hosts.ts'
@@ -33,9 +33,9 @@ const createRun =
   (verb: 'drain' | 'undrain') =>
   async ({ node, withData }: DrainCommandOptions, context: CommandContext): Promise<number> => {
     const host = await findTargetHost(node, context)
-    if (host && verb === 'drain') return drainHost(host.client, host.name, withData, context)
+    if (host && verb === 'drain') return drainHost(host.client, host.name, { withData }, context)
     if (host) {
-      await setHostDrained(host.client, host.name, false, context)
+      await followMoves(host.client, hostPath(host.name), { drained: false }, context)
       return 0
     }
     if (withData)

@@ -5,7 +5,7 @@ import type { NextStep } from '../../../lib/steps.ts'
 import type { CopyView, HandoverView } from '../../../views/custody-view.ts'
 import { findNewestCopy, listCopies } from '../../../views/diagnosis/copy-notes.ts'
 import { isHostReporting } from '../../../views/diagnosis/replica-diagnosis.ts'
-import type { HostView, PlacementView } from '../../../views/placement-view.ts'
+import type { HostView, PlacementView, ReplicaView } from '../../../views/placement-view.ts'
 import type { VolumeView } from '../../../views/volume-view.ts'
 import { listServicesWithUnknownData, waitsForCopies } from '../../legacy/host-removal.ts'
 import { listCurrentVolumes } from '../../volumes/current-volumes.ts'
@@ -14,6 +14,7 @@ import {
   explainPin,
   isGlobalService,
   listDataFolders,
+  listOtherMembers,
   listStoppedServices,
   serviceOf,
 } from '../bound-to-host.ts'
@@ -25,6 +26,7 @@ export type RemovalEffect = { services: readonly string[]; data: readonly string
   | { type: 'wait'; copy: CopyView }
   | { type: 'empty'; copy?: CopyView }
   | { type: 'return'; host: string }
+  | { type: 'refill'; member: number; ready: number; needed: number }
   | { type: 'pinned'; reason: string }
   | { type: 'standby'; namesHost: boolean }
   | { type: 'lose-volume' | 'lose-folder' | 'start' }
@@ -107,13 +109,33 @@ const listVolumesOf = (placement: PlacementView, { id }: HostView): VolumeView[]
 
 const planLoss = (volume: VolumeView, placement: PlacementView): RemovalEffect => {
   const service = serviceOf(volume)
+  const others = listOtherMembers(placement, volume)
+  const [{ members_needed: needed } = {}] = others
+  const isKept = ({ number }: ReplicaView): boolean =>
+    listCurrentVolumes(placement).some(
+      (each) => serviceOf(each) === service && each.member === number,
+    )
+  if (volume.member && needed && others.some(isKept)) {
+    const ready = others.filter((each) => each.ready).length
+    return {
+      type: 'refill',
+      services: [service],
+      data: [volume.name],
+      member: volume.member,
+      ready,
+      needed,
+    }
+  }
   const isNeeded = volume.state !== 'unused' && !isGlobalService(placement, service)
   return { type: isNeeded ? 'empty' : 'lose-volume', services: [service], data: [volume.name] }
 }
 
 const listPinned = (placement: PlacementView, { id }: HostView): RemovalEffect[] => {
   const reasons = placement.replicas
-    .filter(({ host, only, unfit }) => !only && (host ? host === id : !(id in unfit)))
+    .filter(
+      ({ host, only, unfit, members_needed }) =>
+        !only && !members_needed && (host ? host === id : !(id in unfit)),
+    )
     .map((replica) => [serviceOf(replica), explainPin(placement, replica, id)] as const)
   return [...new Map(reasons)].flatMap(([service, reason]) =>
     reason ? { type: 'pinned', services: [service], data: [], reason } : [],

@@ -1,5 +1,6 @@
 // The guards of `up`. Each is a pure function of what was observed, and their order is that in which
 // the user sees warnings and questions. The first refusal ends the command.
+
 import { checkOldProxies } from '../../legacy/up/released-keys.ts'
 import { judgeMounts } from '../../mounts/judge-mounts.ts'
 import { checkTakeOver } from '../../take-over/check-take-over.ts'
@@ -9,6 +10,7 @@ import { refuseSelectionConflicts } from '../guards/check-selection.ts'
 import { refuseDuplicateVolumes, refuseMissingVolumes } from '../guards/check-volumes.ts'
 import { checkNetworks } from '../guards/choose-networks.ts'
 import { warnOfEmptyValues } from '../guards/empty-values.ts'
+import { warnOfFewMembers } from '../guards/few-members.ts'
 import { refuseNewerServiceKeys, refuseNewerSettings } from '../guards/newer-keys.ts'
 import { refuseImpossibleRenewal } from '../guards/renew-volumes.ts'
 import { refuseStaleVolumes } from '../guards/stale-volumes.ts'
@@ -57,6 +59,7 @@ export const judgeDeploy = applyRules<ObservedUp>([
   refuseImpossibleRenewal,
   passOnRefusalOfNode,
   warnOfUnmetStandby,
+  warnOfFewMembers,
   warnOfExitedOneOffs,
   warnOfKeptOrphans,
 ])

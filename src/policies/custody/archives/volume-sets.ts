@@ -8,6 +8,7 @@ import { locateVolume } from '../../../scheduler/data-locality.ts'
 import { type ClusterState, hostName, volumeKey } from '../../../scheduler/state.ts'
 import type { ClusterView } from '../../../scheduler/view.ts'
 import { listBinds } from '../../../spec/service/folder-conversion.ts'
+import { memberOfVolume } from '../../../spec/service/members.ts'
 import {
   hostBoundResources,
   isOneOffSpec,
@@ -66,6 +67,7 @@ const listOwnedVolumes = (state: ClusterState): OwnedData[] => {
   )
   const entries = [...recorded, ...declared]
     .filter(({ service }) => !state.services.get(service)?.spec.placement.is_global)
+    .filter(({ name, service }) => !memberOfVolume(state.services.get(service)?.spec ?? {}, name))
     .map((volume) => [`${projectOfKey(volume.service)} ${volume.name}`, volume] as const)
   return [...new Map(entries).values()].sort((a, b) => (a.name < b.name ? -1 : 1))
 }
@@ -118,6 +120,8 @@ const describeOtherData = (spec: ServiceSpec): string[] => {
     return ['its data on each host, because it has mode: global']
   const folders = listBinds(spec).flatMap(({ source, isWritable }) => (isWritable ? source : []))
   return [
+    // An export pauses all its services at once, and would take this one offline.
+    ...(spec.members ? ['the volumes of its members; save a dump of its data instead'] : []),
     ...(placement.has_folder ? folders : []).map((path) => `the mounted path ${path}`),
     ...(host.VolumesFrom ?? []).map(
       (source) => `its volumes_from ${source}, unless their own service is in the archive`,

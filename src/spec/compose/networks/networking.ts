@@ -78,7 +78,8 @@ const chooseAddressing = (
   if (attachments.every(({ network }) => network.scope === 'host')) return 'dnsrr'
   if (attachments.some(hasFixedAddress)) return 'direct'
   if (endpoint_mode === 'dnsrr') return 'dnsrr'
-  if (replicaCount(service) > 1 || mode === 'global') return 'virtual'
+  const { members, primary } = service['x-serfnode'] ?? {}
+  if (replicaCount(service) > 1 || mode === 'global' || members || primary) return 'virtual'
   if (holdsData) return 'direct'
   if (service.deploy?.update_config?.order === 'start-first') return 'virtual'
   return publishesOnlyUdp(service) || hidesVirtualAddress(name, service, attachments)

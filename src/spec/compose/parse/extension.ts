@@ -20,6 +20,7 @@ import type {
 } from '../model-parts.ts'
 import type { ParseContext } from './context.ts'
 import { acmeDns, ingress } from './ingress.ts'
+import { members, primary } from './members.ts'
 import { fileMode } from './mounts.ts'
 import { subnetPool } from './network.ts'
 import { alerts, autoscale, schedule } from './policies.ts'
@@ -48,6 +49,8 @@ export const serviceExtension = (context: ParseContext): ValueParser<ServiceExte
     schedule,
     autoscale,
     ingress,
+    members,
+    primary,
   })
 
 export const projectExtension = (context: ParseContext): ValueParser<ProjectExtension> =>

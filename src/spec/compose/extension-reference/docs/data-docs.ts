@@ -1,6 +1,49 @@
 import type { SettingDocs } from '../key-doc.ts'
 
 export const DATA_DOCS: SettingDocs = {
+  members: {
+    purpose: 'run a service that replicates its own data',
+    meaning:
+      'The replicas hold copies of the same data. Each gets its own host, volumes and name, and none is stopped while the service needs it. `members: true` takes the default of `needs`.',
+    type: 'boolean or map',
+    example: `
+services:
+  db:
+    image: my_database
+    scale: 3
+    volumes: ["data:/data"]
+    x-serfnode:
+      members: { needs: 2 }
+volumes:
+  data: {}`,
+    keys: {
+      needs: {
+        default: 'more than half of the replicas',
+        meaning: 'How many members must be ready for the service to work.',
+      },
+    },
+    notes: ['The service needs a named volume, which no other service may mount.'],
+    rules: 'members.md',
+  },
+  primary: {
+    purpose: "lead the service's name to one replica",
+    meaning:
+      "A second check, beside the health check. The service's name and ports lead only to the replica that passes it, and updates take that replica last.",
+    example: `
+services:
+  db:
+    image: my_database
+    scale: 3
+    x-serfnode:
+      primary: { http: ":8008/primary" }`,
+    keys: {
+      http: {
+        type: '`":PORT/PATH"`',
+        meaning: 'Each host requests this of its own replicas twice a second. A status of 2xx passes.',
+      },
+    },
+    rules: 'members.md',
+  },
   standby: {
     purpose: 'keep a copy of a volume on another host',
     meaning:

@@ -1,0 +1,24 @@
+// Which services with members one host's death would leave with fewer ready ones than they need.
+
+import { isServing, memberName } from '../../scheduler/members/ready-members.ts'
+import { groupByService } from '../../scheduler/slots.ts'
+import { hostName } from '../../scheduler/state.ts'
+import type { ClusterView } from '../../scheduler/view.ts'
+import { neededMembers } from '../../spec/service/members.ts'
+import type { Risk } from '../../views/schema/risk.ts'
+
+export const findMemberRisks = (view: ClusterView): Risk[] =>
+  [...groupByService(view.slots)].flatMap(([serviceKey, members]) => {
+    const spec = members[0]?.service.spec
+    const serving = members.filter((slot) => isServing(slot, view))
+    // With fewer it is down already, which is a problem and no risk.
+    if (!spec?.members || serving.length !== neededMembers(spec)) return []
+    const unready = members.filter((slot) => !serving.includes(slot)).map(memberName)
+    return serving.map(({ owner }) => ({
+      host: hostName(view.state, owner?.host ?? ''),
+      services: [serviceKey],
+      code: unready.length > 0 ? 'unready-member' : 'few-members',
+      subject: unready.join(', ') || `${members.length}`,
+      sources: [serviceKey],
+    }))
+  })
