@@ -39,7 +39,7 @@ export type StatusContext = {
   view: ClusterView
   slotsByService: SlotsByService
   liveHosts: readonly (readonly [id: string, host: HostRecord])[]
-  /** The keys of the services that have a container which is being removed. */
+  /** The keys of the services that have a container which is being removed, or an old one that a router still uses. */
   releasing: ReadonlySet<string>
   legacyPorts: LegacyPorts
   localPorts: ReadonlyMap<string, ServicePorts>

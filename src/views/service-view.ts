@@ -4,7 +4,7 @@
 import type { InferReadonly } from '../lib/described-schemas.ts'
 import { splitServiceKey } from '../lib/replica-key.ts'
 import type { ServicePorts } from '../runtime/ports/port-status.ts'
-import { listSlowDrains } from '../scheduler/addresses/drains.ts'
+import { listSlowDrains, listUnconfirmedServices } from '../scheduler/addresses/drains.ts'
 import { createDependencyChecker, formatDependency } from '../scheduler/dependencies.ts'
 import { describeObstacle } from '../scheduler/dependency-obstacles.ts'
 import { listUnmetPlacements } from '../scheduler/held-by-data.ts'
@@ -30,16 +30,20 @@ export const toServiceViews = (
   localPorts: ReadonlyMap<string, ServicePorts>,
   legacyPorts: LegacyPorts = new Map(),
 ): ServiceView[] => {
+  const liveHosts = [...view.state.hosts].filter(([id]) => isWorking(view, id))
   const context: StatusContext = {
     view,
     slotsByService: groupByService(view.slots),
-    liveHosts: [...view.state.hosts].filter(([id]) => isWorking(view, id)),
-    releasing: servicesWithClaims(view, 'releasing'),
+    liveHosts,
+    releasing: new Set([
+      ...servicesWithClaims(view, 'releasing'),
+      ...liveHosts.flatMap(([, host]) => listUnconfirmedServices(view, host)),
+    ]),
     legacyPorts,
     localPorts,
     dependencies: createDependencyChecker(view),
   }
-  const slowDrains = context.liveHosts.flatMap(([, host]) => listSlowDrains(view, host))
+  const slowDrains = liveHosts.flatMap(([, host]) => listSlowDrains(view, host))
   return [...view.state.services]
     .filter(([, { spec }]) => !isOneOffSpec(spec))
     .map(([key, service]) => {

@@ -30,6 +30,12 @@ export const listSlowDrains = (view: ClusterView, { network }: HostRecord) =>
     return awaited.length > 0 ? { replicaId: id, service, awaited } : []
   })
 
+/** The keys of the services with an old container on this host to which a router may still send connections. */
+export const listUnconfirmedServices = (view: ClusterView, { network }: HostRecord): string[] =>
+  (network?.endpoints ?? []).flatMap(({ service, drain }) =>
+    drain && listUnconfirmedHosts(view, drain.id).length > 0 ? service : [],
+  )
+
 export const listDrains = (endpoints: readonly ContainerEndpoint[] = []): string[] =>
   endpoints.flatMap(({ drain }) => drain?.id ?? [])
 

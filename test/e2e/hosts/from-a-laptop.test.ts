@@ -115,6 +115,7 @@ describe('a cluster that is run from a laptop', { skip: noLab() }, () => {
     await serfnode('rollback --yes')
     for (const path of ['/', '/worker']) assert.match(await fetchShop(h2, path), /^one /)
     assert.match(await serfnode('history web'), new RegExp(` 3 .* ${commit} +rollback to 1`))
+    await eventually(async () => assert.equal((await replicasOn([h1, h2, h3])).length, 4))
     const logs = await serfnode('logs --previous web worker')
     for (const service of ['web', 'worker'])
       assert.match(logs, new RegExp(`${service}-1 on h\\d, release 2: .*\\n.*serving two`))

@@ -42,6 +42,14 @@ describe('a drain', () => {
     assert.deepEqual(dropped('h3'), [])
   })
 
+  test('keeps up from reporting success while a router still leads to the old container', () => {
+    const { view, confirm } = setUp()
+    const state = () => toServiceViews(view('h2'), new Map())[0]?.state
+    assert.equal(state(), 'updating')
+    confirm('h3')
+    assert.equal(state(), 'ready')
+  })
+
   test('does not count the confirmations of an earlier one, nor a malformed one', () => {
     const { change, awaited } = setUp()
     change('h1', { endpoints: [drainingEndpoint('b')] })
