@@ -17,6 +17,10 @@ export type SimulatedContainer = {
   addresses?: SimulatedAddresses
   mounts?: VolumeMount[]
   isStopped?: boolean
+  /** It passes the check of `primary`. */
+  isPrimary?: boolean
+  /** What a member was told at its start. */
+  isFounding?: boolean | undefined
   /** In Unix ms. */
   stoppedAt?: number
   /** Set once it is being removed. Until then it stays up, and writes to its volumes. */
@@ -39,7 +43,7 @@ export const toReport = (container: SimulatedContainer, now: number): ReplicaRep
       name: '',
       container: '',
       image,
-      state,
+      state: container.spec.members && container.exitsAt !== undefined ? 'stopping' : state,
       since: container.stoppedAt
         ? new Date(container.stoppedAt).toISOString()
         : '2027-01-15T08:00:00Z',
@@ -51,6 +55,7 @@ export const toReport = (container: SimulatedContainer, now: number): ReplicaRep
         }),
     },
     ...(isReady && state === 'running' && { serves: 'ready' }),
+    ...(container.isPrimary && isReady && { isPrimary: true }),
     ...(image === 'bad' && { trouble: { version, reason: 'exited with code 1', lines: [] } }),
   }
 }

@@ -145,7 +145,7 @@ export const createSimulatedHost = (
     const desired = new Map<string, string>()
     for (const [project, { services }] of Object.entries(assignments)) {
       for (const [name, assignment] of Object.entries(services)) {
-        const { spec, numbers, updateUpTo, waitingFor, deletion } = assignment
+        const { spec, numbers, updateUpTo, keeps, waitingFor, deletion } = assignment
         if (deletion === 'later') desired.set(`${project}/${name}/1`, spec.version)
         for (const number of numbers) {
           const key = `${project}/${name}/${number}`
@@ -161,13 +161,14 @@ export const createSimulatedHost = (
             existing?.upAt !== undefined &&
             existing.spec.version === spec.version &&
             isDeepStrictEqual(existing.addresses ?? {}, addresses)
-          const awaitsTurn = existing && isUp(existing, time.now) && number > (updateUpTo ?? number)
+          const isKept = number > (updateUpTo ?? number) || keeps?.includes(number)
+          const awaitsTurn = existing && isUp(existing, time.now) && isKept
           if (isUpToDate || awaitsTurn || waitingFor?.[number]?.length) continue
           if (!host.engine.accepts(key, spec)) continue
           const known = [...(assignment.volumes?.[number] ?? []), ...(existing?.mounts ?? [])]
           const mounts = toMounts(key, spec, known, `${name}-${number}-${id}-${time.now}`)
           const upAt = time.now + START_MS
-          containers.set(key, { spec, createdAt: clock(), upAt, addresses, mounts })
+          containers.set(key, { spec, createdAt: clock(), upAt, addresses, mounts, isFounding: assignment.isFounding })
           for (const mount of mounts) host.data.add(mount.name)
           host.wakeAt = 0
           onStart(key, spec.version)
@@ -214,6 +215,7 @@ export const createSimulatedHost = (
     routerFacts: {} as Pick<HostNetworkFacts, 'confirmedDrains' | 'lacksRouter'>,
     /** Besides those of its replicas. */
     endpoints: [] as ContainerEndpoint[],
+    state,
     local: undefined as HostState['local'],
     view: undefined as ClusterView | undefined,
     /** Returns after how long to call it again. */

@@ -1,3 +1,4 @@
+import { replicaVolumes } from '../../src/spec/service/members.ts'
 import type { VolumeMount } from '../../src/scheduler/volumes/volume-records.ts'
 import type { ServiceSpec } from '../../src/spec/service/service-spec.ts'
 
@@ -18,8 +19,8 @@ export const toMounts = (
   return [...named, { name, replicaKey, anonymous: { number, target: '/data', byImage: true } }]
 }
 
-const toNamedMounts = (replicaKey: string, { placement }: ServiceSpec): VolumeMount[] =>
-  placement.volumes.map((name) => ({ name, replicaKey }))
+const toNamedMounts = (replicaKey: string, spec: ServiceSpec): VolumeMount[] =>
+  replicaVolumes(spec, Number(replicaKey.split('/').at(-1))).map((name) => ({ name, replicaKey }))
 
 export const listMounts = (
   containers: readonly [string, { spec: ServiceSpec; mounts?: VolumeMount[] }][],
