@@ -54,7 +54,7 @@ test('the tables of contents list every page of the manual', () => {
 })
 
 test('every page that a message or comment names exists', () => {
-  const missing = ['src', 'image', 'templates', 'deploy']
+  const missing = ['src', 'image', 'templates', 'recipes', 'deploy']
     .flatMap((folder) => filesBelow(folder, /\.(tsx?|ya?ml|md|sh)$/))
     .flatMap((file) => [...read(file).matchAll(/\bdocs\/[\w/-]+\.md/g)].map(([page]) => page))
     .filter((page) => !existsSync(join(ROOT, page)))

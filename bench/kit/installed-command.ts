@@ -18,6 +18,7 @@ export const installCommand = (folder: string): string => {
       'bin',
       'scripts/supported.mjs',
       'image',
+      'recipes',
       'templates',
       ...built,
     ])

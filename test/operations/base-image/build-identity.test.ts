@@ -17,6 +17,7 @@ const INPUTS = [
   'image/Dockerfile',
   'image/node.json',
   'image/rootfs/me',
+  'recipes/postgres/compose.yaml',
   'templates/Dockerfile',
 ]
 

@@ -35,7 +35,12 @@ export type ProjectLocation = {
   variableInputs: VariableInputs
 }
 
-const FILE_NAMES = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml']
+export const COMPOSE_FILE_NAMES = [
+  'compose.yaml',
+  'compose.yml',
+  'docker-compose.yml',
+  'docker-compose.yaml',
+]
 const OVERRIDE_FILE_NAMES = [
   'compose.override.yml',
   'compose.override.yaml',
@@ -111,7 +116,7 @@ const resolveFiles = (files: readonly string[], { folder, diagnostics }: LocateC
 
 /** The Compose file in `directory` or its nearest ancestor, and the override file beside it. */
 const searchUpwards = async (directory: string, context: LocateContext): Promise<string[]> => {
-  const base = await findFirst(directory, FILE_NAMES, context)
+  const base = await findFirst(directory, COMPOSE_FILE_NAMES, context)
   if (base.length > 0)
     return [...base, ...(await findFirst(directory, OVERRIDE_FILE_NAMES, context))]
   return directory === dirname(directory) ? [] : searchUpwards(dirname(directory), context)
