@@ -21,7 +21,7 @@ ask() {
 change() { timeout 5 mariadb --no-defaults --protocol=socket --user=mysql -e "$1" 9>&-; }
 
 observe() {
-  local node cluster status position step copies departed role=ready
+  local node cluster status position step copies departed role=ready note=''
   if [[ -e /data/incomplete && -e /data/db/sst_in_progress && ! -e /data/copying ]]; then
     touch /data/copying && sync -f /data
   fi
@@ -58,13 +58,12 @@ observe() {
     : >>/data/alone
   fi
   if [[ $copies = "$node"* ]]; then
-    [[ $copies != *,* && ! -e /data/alone ]] || role=writer
+    if [[ $copies = *,* || -e /data/alone ]]; then role=writer; else note=', but takes no writes until a second member has joined'; fi
     # A member that returns begins as the youngest.
     [ "$departed" = - ] || change "DELETE FROM serfnode.members WHERE id = $departed"
-    [[ $role = writer || $was = ready ]] || log "takes no writes until a second member has joined"
   fi
-  [ "$role" = "$was" ] || log "is now: $role"
-  was=$role
+  [ "$role$note" = "$was" ] || log "is now: $role$note"
+  was=$role$note
   publish "$role" "$cluster" "$position" "$origin"
 }
 

@@ -21,7 +21,7 @@ describe('the first start of the MariaDB recipe', () => {
     writeFileSync(join(scripts, name), content, { mode })
   const sql = (statements: string) => members.sql(1, statements, 'my_shop')
   const logIn = async (user: string, password: string, statement = 'select 1') => {
-    const line = ['mariadb', '-h', 'db-1', '-u', user, '-Ne', statement]
+    const line = ['mariadb', '--skip-ssl', '-h', 'db-1', '-u', user, '-Ne', statement]
     const { stdout, stderr } = await members.exec(1, 'env', `MYSQL_PWD=${password}`, ...line)
     return stdout.trim() || stderr
   }
@@ -86,7 +86,8 @@ describe('the first start of the MariaDB recipe', () => {
   test('makes only InnoDB tables', async () => {
     assert.match(await sql('show create table steps'), /ENGINE=InnoDB/)
     for (const table of ['(id int) engine=Aria', 'engine=MyISAM as select 1'])
-      await assert.rejects(sql(`create table other ${table}`), /ENFORCE_STORAGE_ENGINE/)
+      for (const mode of ['default', "''"])
+        await assert.rejects(sql(`set sql_mode=${mode}; create table other ${table}`), /ERROR 1290/)
   })
 
   test('a commit is on disk when it is acknowledged', async () => {
