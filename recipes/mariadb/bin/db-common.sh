@@ -17,11 +17,14 @@
 log() { echo "db: $*" >&2; }
 fail() { log "$*"; exit 1; }
 
-# Serfnode rewrites the file when members are added. Without it, this is the only member.
+# Serfnode rewrites the file when a value changes, and it is missing or incomplete for that moment.
+# Without Serfnode, this is the only member.
 read_member_file() {
-  SERFNODE_MEMBER_NUMBER=1 SERFNODE_MEMBERS=db-1 SERFNODE_FOUNDING=true
-  # shellcheck source=/dev/null
-  if [ -e /etc/serfnode/member ]; then . /etc/serfnode/member; fi
+  local text='SERFNODE_MEMBER_NUMBER=1 SERFNODE_MEMBERS=db-1 SERFNODE_FOUNDING=true'
+  if [ -n "${SERFNODE_MEMBER:-}" ]; then
+    until text=$(cat /etc/serfnode/member) && [[ $text =~ SERFNODE_FOUNDING=(true|false) ]]; do sleep 0.5; done
+  fi
+  eval "$text"
   me=$SERFNODE_MEMBER_NUMBER
 }
 
