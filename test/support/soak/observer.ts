@@ -1,4 +1,5 @@
 // Collects the evidence, and hands it to the invariants.
+import { findCostlyStops, findLateFounders, findMisplacedMembers } from './invariants/members.ts'
 import { HOST_NODE } from '../../../src/operations/hosts/host-node.ts'
 import { eventually } from '../eventually.ts'
 import type { LabHost } from '../lab/host.ts'
@@ -80,7 +81,7 @@ const checkRecovery = async (
 ): Promise<Deployment> => {
   const names = hosts.map(({ name }) => name)
   const running = await listRunning(hosts)
-  assertHolds({ [RECOVERS]: findMisplacedReplicas(running, expected) })
+  assertHolds({ [RECOVERS]: [...findMisplacedReplicas(running, expected), ...findMisplacedMembers(running)] })
   const deployments = listDeployments(running, readLives(await logs.read(`${PROJECT}-web`)))
   const findUnserved = (isHttps: boolean) =>
     findUnservedHosts(
@@ -129,6 +130,8 @@ export const checkHistory = async ({ hosts, logs, history }: Observed): Promise<
   assertHolds({
     'the singleton never runs twice': findDoubledSingletons(lives, history.freezes),
     'two generations of a volume never both serve': findDoubledSingletons(lives, [], 'db'),
+    'no planned stop takes a member that is needed': findCostlyStops(lives),
+    'a service with members is founded once': findLateFounders(lives),
     'a clone runs nothing': findStrangers(
       lives,
       hosts.map(({ name }) => name),

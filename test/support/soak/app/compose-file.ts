@@ -7,6 +7,8 @@ export const PROJECT = 'soak'
 export const SITE = 'soak.test'
 export const VOLUME = `${PROJECT}_data`
 export const WEB_REPLICAS = 3
+export const MEMBER_SERVICE = 'ring'
+export const MEMBERS = 3
 export const JOB = 'migrate'
 export const APP_IMAGE = 'serfnode-test-soak-app'
 export const APP_FOLDER = join(import.meta.dirname, 'programs')
@@ -87,6 +89,15 @@ export const composeFile = (
       restart: 'unless-stopped',
       'x-serfnode': { on_cut: 'majority' },
     },
+    [MEMBER_SERVICE]: {
+      ...program('member', { RELEASE: release }),
+      restart: 'unless-stopped',
+      scale: MEMBERS,
+      expose: ['7000'],
+      volumes: ['ring:/data'],
+      pre_stop: [{ command: ['sh', '-c', 'kill -USR2 1'] }],
+      'x-serfnode': { members: true },
+    },
   },
-  volumes: { data: hasStandby ? { 'x-serfnode': { standby: { every: '30s', failover } } } : {} },
+  volumes: { ring: {}, data: hasStandby ? { 'x-serfnode': { standby: { every: '30s', failover } } } : {} },
 })

@@ -6,7 +6,7 @@ import type { LabHost } from '../../lab/host.ts'
 import { run, untilSettled } from '../../lab/shop.ts'
 import { buildNetworkPrograms, NETWORK_PROGRAMS } from '../../network-programs.ts'
 import { buildTools } from '../../tools-image.ts'
-import { APP_FOLDER, APP_IMAGE, composeFile, type Release } from './compose-file.ts'
+import { APP_FOLDER, APP_IMAGE, composeFile, MEMBER_SERVICE, type Release } from './compose-file.ts'
 
 export const COMPOSE_FILE = '/srv/soak/compose.yaml'
 export const WATCHER = 'watcher'
@@ -46,5 +46,6 @@ export const installApp = async (
   // While that node starts, the engine may take longer to inspect it than a command waits.
   await untilMatch(() => run(first, 'ps'), new RegExp(`^${WATCHER}\\S* +up `, 'm'))
   await untilSettled(first, others.length + 1, 'web')
+  await run(first, 'up', '-f', COMPOSE_FILE, MEMBER_SERVICE)
   await run(first, 'rebalance')
 }

@@ -12,6 +12,10 @@ export type Life = {
   /** Its first and its last sign of life, in Unix ms. */
   from: number
   to: number
+  /** For a member: its number, what it was told at its start, and when its `pre_stop` ran. */
+  member?: number
+  isFounding?: boolean
+  leftAt?: number
 }
 
 /** The processes that wrote the lines of app/programs/journal.mjs. */

@@ -35,6 +35,7 @@ const describeUnsettled = (replica: ReplicaView, view: Listing['view']): string 
     return isOpen ? run.state : undefined
   }
   if (moving) return 'moving'
+  if (replica.members_needed && host?.state === 'drained' && !status) return undefined
   if (!ready) return stuck ?? `${status?.state}, not ready`
   const hasJobSucceeded = view.replicas.some((other) => other.run?.state === 'succeeded')
   if (pending && hasJobSucceeded) return 'about to be updated'

@@ -1,3 +1,4 @@
+import { MEMBER_SERVICE } from '../app/compose-file.ts'
 import type { Action } from './kind.ts'
 
 export const PLACEMENT_ACTIONS: Action[] = [
@@ -18,5 +19,6 @@ export const PLACEMENT_ACTIONS: Action[] = [
       afterwards: ['host', 'undrain', host],
     }),
   },
+  { type: 'action', name: 'member-restart', intend: () => ({ argv: ['restart', MEMBER_SERVICE], outcome: {} }) },
   { type: 'action', name: 'rebalance', intend: () => ({ argv: ['rebalance'], outcome: {} }) },
 ]
