@@ -6,7 +6,7 @@ import { hasSharedInitHooks } from '../spec/service/hooks.ts'
 import { withPathsOfHost } from '../spec/service/mounted-paths.ts'
 import { isJob } from '../spec/service/service-spec.ts'
 import { createNetworkAssigner } from './addresses/assigned-networks.ts'
-import { withDataHolds } from './custody/holds.ts'
+import { withDataHolds } from './custody/held-assignment.ts'
 import {
   createDependencyChecker,
   type DependencyChecker,

@@ -168,7 +168,14 @@ export const createSimulatedHost = (
           const known = [...(assignment.volumes?.[number] ?? []), ...(existing?.mounts ?? [])]
           const mounts = toMounts(key, spec, known, `${name}-${number}-${id}-${time.now}`)
           const upAt = time.now + START_MS
-          containers.set(key, { spec, createdAt: clock(), upAt, addresses, mounts, isFounding: assignment.isFounding })
+          containers.set(key, {
+            spec,
+            createdAt: clock(),
+            upAt,
+            addresses,
+            mounts,
+            isFounding: assignment.isFounding,
+          })
           for (const mount of mounts) host.data.add(mount.name)
           host.wakeAt = 0
           onStart(key, spec.version)

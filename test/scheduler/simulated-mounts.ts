@@ -1,5 +1,5 @@
-import { replicaVolumes } from '../../src/spec/service/members.ts'
 import type { VolumeMount } from '../../src/scheduler/volumes/volume-records.ts'
+import { replicaVolumes } from '../../src/spec/service/members.ts'
 import type { ServiceSpec } from '../../src/spec/service/service-spec.ts'
 
 /** Its containers have an anonymous volume. */

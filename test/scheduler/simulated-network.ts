@@ -6,7 +6,7 @@ import { routedAttachments } from '../../src/spec/service/networking.ts'
 /** IPv4 addresses by network name. */
 export type SimulatedAddresses = Readonly<Record<string, string>>
 
-type Containers = ReadonlyMap<string, { addresses?: SimulatedAddresses }>
+type Containers = ReadonlyMap<string, { addresses?: SimulatedAddresses; isPrimary?: boolean }>
 
 /** Like the real reconciler, it keeps an address while the slice has it. Undefined: it must wait. */
 export const leaseAddresses = (
@@ -36,11 +36,18 @@ const findUnused = (slice: readonly string[], network: string, containers: Conta
 }
 
 export const toEndpoints = (containers: Containers): ContainerEndpoint[] =>
-  [...containers].flatMap(([key, { addresses = {} }]): ContainerEndpoint | [] => {
+  [...containers].flatMap(([key, { addresses = {}, isPrimary }]): ContainerEndpoint | [] => {
     const entries = Object.entries(addresses).map(([name, ipv4]) => [name, { ipv4 }])
     if (entries.length === 0) return []
     const service = replicaService(key)
-    return { id: key, service, names: [], state: 'ready', addresses: Object.fromEntries(entries) }
+    return {
+      id: key,
+      service,
+      names: [],
+      state: 'ready',
+      addresses: Object.fromEntries(entries),
+      ...(isPrimary && { isPrimary }),
+    }
   })
 
 /** The predecessor of `shop/web/1`. */

@@ -3,7 +3,7 @@
 
 import type { PathScan } from '../../runtime/mounts/probe/scan-path.ts'
 import { isSystemPath, isWithin, normalizeMountPath } from '../../spec/container/mount-path.ts'
-import { memberOfVolume, memberVolume } from '../../spec/service/members.ts'
+import { memberOfVolume, withMemberVolumes } from '../../spec/service/members.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import {
   findSourceAt,
@@ -63,10 +63,7 @@ export const compareMounts = (
 
 const compareTargets = (holder: MountHolder, service: NextService): MountChange[] => {
   const { mounts, isPartial, replaced, ...place } = holder
-  const next = withInherited(
-    withMemberVolumes(listNextMounts(service, holder.hostId), mounts, service),
-    mounts,
-  )
+  const next = withInherited(listNextMounts(service, holder), mounts)
   const data = mounts.filter((mount) => isData(mount) && !isComposeFile(mount, next, service))
   if (data.length === 0) return []
   // A mount that is added inside another one hides what is there.
@@ -81,26 +78,22 @@ const compareTargets = (holder: MountHolder, service: NextService): MountChange[
   })
 }
 
-const listNextMounts = ({ spec, imageVolumes, plans }: NextService, hostId: string) =>
-  listMountSources(spec.host, imageVolumes).map((mount): MountSource => {
-    const { result } = findPlan(plans, mount) ?? {}
-    if (!result) return mount
-    const isCopy = result.copy !== undefined && !result.hosts.includes(hostId)
-    return isCopy
-      ? { ...mount, type: 'files', name: result.path ?? '' }
-      : { ...mount, name: result.source }
-  })
-
-const withMemberVolumes = (
-  next: readonly MountSource[],
-  held: readonly MountSource[],
-  { spec }: NextService,
-): MountSource[] => {
-  const number = held.map(({ name }) => memberOfVolume(spec, name)).find(Boolean) ?? 1
-  return next.map((mount) =>
-    mount.type === 'volume' && spec.members?.volumes.includes(mount.name)
-      ? { ...mount, name: memberVolume(mount.name, number) }
-      : mount,
+const listNextMounts = (
+  { spec, imageVolumes, plans }: NextService,
+  { hostId, mounts }: MountHolder,
+) => {
+  const member = mounts
+    .map(({ name }) => memberOfVolume(spec, name.split('/')[0] ?? ''))
+    .find(Boolean)
+  return listMountSources(withMemberVolumes(spec.host, spec, member ?? 1), imageVolumes).map(
+    (mount): MountSource => {
+      const { result } = findPlan(plans, mount) ?? {}
+      if (!result) return mount
+      const isCopy = result.copy !== undefined && !result.hosts.includes(hostId)
+      return isCopy
+        ? { ...mount, type: 'files', name: result.path ?? '' }
+        : { ...mount, name: result.source }
+    },
   )
 }
 

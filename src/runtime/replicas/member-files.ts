@@ -4,7 +4,7 @@
 import type { FileToWrite } from '../../drivers/docker/api/archive.ts'
 import type { ContainerCreate } from '../../drivers/docker/container-types.ts'
 import { describeError } from '../../lib/errors.ts'
-import { memberVolume } from '../../spec/service/members.ts'
+import { withMemberVolumes } from '../../spec/service/members.ts'
 import { updateContainerFiles } from '../files/container-files.ts'
 import type { HostAssignments } from './assignments.ts'
 import type { DesiredReplicas } from './pass-types.ts'
@@ -18,15 +18,10 @@ const memberName = ({ project, service }: Replica, number: number): string =>
 export const asMember = (body: ContainerCreate, replica: Replica): ContainerCreate => {
   const { number, spec } = replica
   if (!spec.members) return body
-  const Mounts = (body.HostConfig?.Mounts ?? []).map((mount) =>
-    mount.Type === 'volume' && mount.Source && spec.members?.volumes.includes(mount.Source)
-      ? { ...mount, Source: memberVolume(mount.Source, number) }
-      : mount,
-  )
   return {
     ...body,
     Env: [...(body.Env ?? []), ...describeIdentity(replica)],
-    HostConfig: { ...body.HostConfig, Mounts },
+    HostConfig: withMemberVolumes(body.HostConfig ?? {}, spec, number),
   }
 }
 

@@ -1,4 +1,9 @@
-import type { ContainerCreate, HostConfig, PortMap } from '../../drivers/docker/container-types.ts'
+import type {
+  ContainerCreate,
+  ContainerInspect,
+  HostConfig,
+  PortMap,
+} from '../../drivers/docker/container-types.ts'
 import type { ReplicaSlot } from '../../lib/replica-key.ts'
 import { updateOrder } from '../../spec/service/service-spec.ts'
 import { toFilesToWrite } from '../files/container-files.ts'
@@ -9,6 +14,7 @@ import { legacyHostConfig, legacyUdpAlias } from '../legacy/network/legacy-conta
 import { resolveMounts } from '../mounts/resolve-mounts.ts'
 import { replicaPortBindings } from '../ports/port-bindings.ts'
 import type { DesiredContainer } from '../reconciler/task.ts'
+import { swarmTaskSlot } from '../swarm-task.ts'
 import { type Replica, replicaId } from './rollout.ts'
 
 /**
@@ -16,6 +22,9 @@ import { type Replica, replicaId } from './rollout.ts'
  * change.
  */
 export const HOST_VOLUME_SCOPE = 'serfnode-host'
+
+export const volumeScopeOf = (node: ContainerInspect): string =>
+  swarmTaskSlot(node.Config.Labels) ?? HOST_VOLUME_SCOPE
 
 /** `shop-web-1`, or the service's `container_name`. */
 export const replicaName = ({

@@ -2,7 +2,6 @@
 // rollout plan, the plan into tasks, and the results into ObservedReplicas for the scheduler and
 // the proxy.
 
-import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
 import { parseReplicaId } from '../../lib/replica-key.ts'
 import { monotonicNow, RESYNC_MS } from '../../lib/time.ts'
 import { createImageFetcher } from '../images/image-fetcher.ts'
@@ -17,7 +16,6 @@ import {
   type TaskSource,
 } from '../reconciler/reconciler.ts'
 import { createStatusTracker } from '../reconciler/task-status.ts'
-import { swarmTaskSlot } from '../swarm-task.ts'
 import { createOwnPauses, type OwnPauses } from '../volumes/copies/own-pauses.ts'
 import { dependsOnConnections, describeUnconfirmedDrains } from './drain.ts'
 import { createFence } from './fence.ts'
@@ -37,7 +35,7 @@ import { createPortProbes } from './port-probes.ts'
 import { createPrimaryProbes } from './primary-probes.ts'
 import { isReady, servingAddresses } from './readiness.ts'
 import { createNameKeeper, planRenames } from './renames.ts'
-import { HOST_VOLUME_SCOPE } from './replica-container.ts'
+import { volumeScopeOf } from './replica-container.ts'
 import { toReplicaTask } from './replica-tasks.ts'
 import { createRequestHandler } from './request-handler.ts'
 import { findImageFetch } from './required-images.ts'
@@ -92,9 +90,6 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
     run: (): Promise<void> => reconciler.run(source),
   }
 }
-
-const volumeScopeOf = (node: ContainerInspect): string =>
-  swarmTaskSlot(node.Config.Labels) ?? HOST_VOLUME_SCOPE
 
 type ReplicaSourceParts = {
   reconciler: ReconcilerHandle

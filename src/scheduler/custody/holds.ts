@@ -1,17 +1,14 @@
 // When a replica must not run on a host for the sake of its data.
 
-import { memoizeByKey } from '../../lib/memoize.ts'
 import type { Advice } from '../../lib/steps.ts'
-import type { ServiceAssignment } from '../../runtime/replicas/assignments.ts'
 import { folderName, toConvertStep } from '../../spec/service/folder-conversion.ts'
 import { isJob } from '../../spec/service/service-spec.ts'
 import { quorumMargin } from '../liveness.ts'
-import { mayStop } from '../members/planned-stops.ts'
 import { isAtRest, type Slot } from '../slots.ts'
 import { type ClusterState, hostName } from '../state.ts'
 import type { ClusterView } from '../view.ts'
 import { findHoldingConversion } from './conversions.ts'
-import { listLinkedVolumes, listUsers } from './data-unit.ts'
+import { listLinkedVolumes } from './data-unit.ts'
 import {
   currentGeneration,
   findOpenHandover,
@@ -264,42 +261,3 @@ export const explainDataHold = (slot: Slot, view: HoldView): Advice | undefined 
   if (!text && !steps && !isJob(service.spec)) return undefined
   return { text: `waits for ${awaits}${text ? `; ${text}` : ''}`, steps }
 }
-
-/** Applies the holds, and has the image fetched for a service of which this host has a copy, or is getting one. */
-export const withDataHolds = (
-  assignment: ServiceAssignment,
-  serviceKey: string,
-  slots: readonly Slot[],
-  view: ClusterView,
-): ServiceAssignment => {
-  const { self, state } = view
-  let result = listExpected(state, self).includes(serviceKey)
-    ? { ...assignment, prefetchesImage: true }
-    : assignment
-  for (const slot of slots) {
-    const claim = state.hosts.get(self)?.claims[slot.key]
-    const hold =
-      claim && findDataHold(slot, self, view, !slot.service.spec.members || mayStop(slot, view))
-    if (!hold) continue
-    // A replica at rest must stay so, and a job is left to finish.
-    const stops = hold.stops && !slot.run && !isAtRest(claim, slot.service)
-    result = stops
-      ? {
-          ...result,
-          numbers: result.numbers.filter((number) => number !== slot.number),
-          stopsAtOnce: true,
-        }
-      : { ...result, waitingFor: { ...result.waitingFor, [slot.number]: [hold.awaits] } }
-  }
-  return result
-}
-
-const listExpected = memoizeByKey((state: ClusterState, self: string): string[] =>
-  [
-    ...[...state.custody.hosts.values()].flatMap(({ moves, standbys }) => [
-      ...moves.filter(isUnfinished),
-      ...standbys,
-    ]),
-    ...listStoredCopies(state).filter(({ lacks }) => !lacks),
-  ].flatMap(({ to, volumes }) => (to === self ? listUsers(state, volumes) : [])),
-)

@@ -1,6 +1,7 @@
 // `x-serfnode.members` and `x-serfnode.primary`: the replicas of a service that replicates its own data.
 
 import * as v from 'valibot'
+import type { HostConfig } from '../../drivers/docker/container-types.ts'
 import { IntegerSchema, StringListSchema } from '../../lib/json-schemas.ts'
 
 export const MembersSchema = v.object({
@@ -38,7 +39,7 @@ export const withoutOutage = <Spec extends Members>(spec: Spec): Spec => {
 }
 
 /** `shop_data.2`. */
-export const memberVolume = (volume: string, number: number): string => `${volume}.${number}`
+const memberVolume = (volume: string, number: number): string => `${volume}.${number}`
 
 /** The volume of the Compose file and the member that a name would stand for. */
 export const parseMemberVolume = (name: string): { volume: string; number: number } | undefined => {
@@ -71,4 +72,19 @@ export const mountsNamedVolume = (spec: MountingSpec, name: string): boolean => 
   const number = memberOfVolume(spec, name)
   if (number === undefined) return spec.placement.volumes.includes(name)
   return number <= spec.replicas || spec.replicas === 0
+}
+
+/** The mounts of one member. */
+export const withMemberVolumes = (
+  host: HostConfig,
+  { members }: Pick<Members, 'members'>,
+  number: number,
+): HostConfig => {
+  if (!members) return host
+  const Mounts = (host.Mounts ?? []).map((mount) =>
+    mount.Type === 'volume' && mount.Source && members.volumes.includes(mount.Source)
+      ? { ...mount, Source: memberVolume(mount.Source, number) }
+      : mount,
+  )
+  return { ...host, Mounts }
 }

@@ -108,7 +108,9 @@ describe('a service with members', { skip: noLab() }, () => {
     await inMember(2, 'touch /data/primary')
     await untilPrimary(2)
     for (const number of [1, 2]) await inMember(number, 'rm /data/primary')
-    await eventually(async () => assert.match(await run(h1, 'alerts', '--json'), /no replica passes/))
+    await eventually(async () =>
+      assert.match(await run(h1, 'alerts', '--json'), /no replica passes/),
+    )
     await assert.rejects(answers(h1))
     await inMember(2, 'touch /data/primary')
     await untilPrimary(2)
@@ -124,7 +126,8 @@ describe('a service with members', { skip: noLab() }, () => {
     })().finally(() => {
       isDone = true
     })
-    while (!isDone) for (const each of [h1, host]) assert.equal(await fetchShop(each, '/db'), 'shop-db-2')
+    while (!isDone)
+      for (const each of [h1, host]) assert.equal(await fetchShop(each, '/db'), 'shop-db-2')
     await restart
   })
 
@@ -153,7 +156,10 @@ describe('a service with members', { skip: noLab() }, () => {
 
   test('stops a member for a drain, and holds an update back meanwhile', async () => {
     const host = await hostOf(3)
-    assert.match(await run(h1, 'host', 'drain', host.name), /db\.3 +is stopped while h\d is drained/)
+    assert.match(
+      await run(h1, 'host', 'drain', host.name),
+      /db\.3 +is stopped while h\d is drained/,
+    )
     assert.equal(await host.docker('ps', '-qf', 'name=^/shop-db'), '')
     await up(h1, shop('two'))
     await h1.write(SHOP_FILE, JSON.stringify(shop('three')))
@@ -167,11 +173,13 @@ describe('a service with members', { skip: noLab() }, () => {
 
   test('moves one member with its volume', async () => {
     const token = await run(h1, 'token')
-    await lab.host('h4').exec([
-      'sh',
-      '-c',
-      `docker run -d --name serfnode-host -v /var/run/docker.sock:/var/run/docker.sock -e SERFNODE_HOST=1 -e PEER=${token} ${IMAGE}`,
-    ])
+    await lab
+      .host('h4')
+      .exec([
+        'sh',
+        '-c',
+        `docker run -d --name serfnode-host -v /var/run/docker.sock:/var/run/docker.sock -e SERFNODE_HOST=1 -e PEER=${token} ${IMAGE}`,
+      ])
     await eventually(async () => assert.match(await run(h1, 'host', 'ls'), /^h4 +up/m))
     await inMember(3, 'echo kept >/data/rows')
     await run(h1, 'move', 'db.3', 'h4')
@@ -186,10 +194,16 @@ describe('a service with members', { skip: noLab() }, () => {
       assert.match(await run(h1, 'alerts', '--json'), /has 2 of 3 members ready, and needs 2/),
     )
     await untilPrimary(2, ['h1'])
-    assert.match(await run(h1, 'host', 'rm', 'h4', '--dry-run'), /db\.3 starts empty .* fills again/)
+    assert.match(
+      await run(h1, 'host', 'rm', 'h4', '--dry-run'),
+      /db\.3 starts empty .* fills again/,
+    )
     await run(h1, 'host', 'rm', 'h4', '--yes')
     await untilReady(3)
-    assert.equal(await inMember(3, 'ls /data; tail -1 /etc/serfnode/member'), 'SERFNODE_FOUNDING=false')
+    assert.equal(
+      await inMember(3, 'ls /data; tail -1 /etc/serfnode/member'),
+      'SERFNODE_FOUNDING=false',
+    )
   })
 
   test('is founded anew only after down -v', async () => {

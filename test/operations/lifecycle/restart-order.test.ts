@@ -22,3 +22,10 @@ test('a replica that its host is restarting comes first, although it is still re
   ])
   assert.deepEqual(ordered.map(targetName), ['shop/web.2', 'shop/web.1'])
 })
+
+test('the primary comes last', () => {
+  const primary = target('db', 1, true)
+  Object.assign(primary.view!, { primary: true })
+  const ordered = unreadyFirst([primary, target('db', 2, true), target('db', 3, false)])
+  assert.deepEqual(ordered.map(targetName), ['shop/db.3', 'shop/db.2', 'shop/db.1'])
+})

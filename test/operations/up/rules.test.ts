@@ -26,6 +26,15 @@ describe('up warns', () => {
     assert.match(output, /web gets no standby copy until there is a second host/)
   })
 
+  test('of members that have too few hosts', async (t) => {
+    const { up } = await openShop(t)
+    const output = await up(
+      '',
+      '  db: { image: app, scale: 3, volumes: [data:/data], x-serfnode: { members: true } }\nvolumes: { data: {} }',
+    )
+    assert.match(output, /each member of db needs a host of its own, and the cluster has 1 of 3/)
+  })
+
   test('of containers that run has left behind', async (t) => {
     const { up, run } = await openShop(t)
     await run('left', { [LABEL.oneOff]: 'shop/web/1' }, { isStopped: true })

@@ -7,7 +7,8 @@ import {
   untilStopped,
 } from '../../../src/policies/custody/custody-context.ts'
 import { listDuties } from '../../../src/policies/custody/handover-duties.ts'
-import { findDataHold, withDataHolds } from '../../../src/scheduler/custody/holds.ts'
+import { withDataHolds } from '../../../src/scheduler/custody/held-assignment.ts'
+import { findDataHold } from '../../../src/scheduler/custody/holds.ts'
 import { EMPTY_CUSTODY, type HostCustody } from '../../../src/scheduler/custody/records.ts'
 import { withoutCluster } from '../../../src/scheduler/host-removal.ts'
 import { putRecord } from '../../../src/scheduler/records/define-record.ts'

@@ -57,7 +57,9 @@ describe('the data of members', () => {
       const [emptied, data] = [hostOf(sim, number), listData(sim)]
       down(sim)
       deleteData(sim, [emptied])
-      sim.up('h1', { web: placed({ constraints: [{ key: 'node.id', is: true, value: emptied.id }] }) })
+      sim.up('h1', {
+        web: placed({ constraints: [{ key: 'node.id', is: true, value: emptied.id }] }),
+      })
       sim.run(3_000)
       up(sim)
       assert.deepEqual(listData(sim).toSorted(), data.toSorted())

@@ -1,5 +1,5 @@
 // Collects the evidence, and hands it to the invariants.
-import { findCostlyStops, findLateFounders, findMisplacedMembers } from './invariants/members.ts'
+
 import { HOST_NODE } from '../../../src/operations/hosts/host-node.ts'
 import { eventually } from '../eventually.ts'
 import type { LabHost } from '../lab/host.ts'
@@ -14,6 +14,7 @@ import { readHandledMarks, readLives } from './evidence/journal.ts'
 import { readListing } from './evidence/listing.ts'
 import type { Write } from './evidence/writes.ts'
 import { findMiscountedJobs } from './invariants/jobs.ts'
+import { findCostlyStops, findLateFounders, findMisplacedMembers } from './invariants/members.ts'
 import { findDisagreements, findUnconfirmedHosts, findUnsettled } from './invariants/ps.ts'
 import {
   type Deployment,
@@ -81,7 +82,9 @@ const checkRecovery = async (
 ): Promise<Deployment> => {
   const names = hosts.map(({ name }) => name)
   const running = await listRunning(hosts)
-  assertHolds({ [RECOVERS]: [...findMisplacedReplicas(running, expected), ...findMisplacedMembers(running)] })
+  assertHolds({
+    [RECOVERS]: [...findMisplacedReplicas(running, expected), ...findMisplacedMembers(running)],
+  })
   const deployments = listDeployments(running, readLives(await logs.read(`${PROJECT}-web`)))
   const findUnserved = (isHttps: boolean) =>
     findUnservedHosts(

@@ -99,5 +99,8 @@ export const composeFile = (
       'x-serfnode': { members: true },
     },
   },
-  volumes: { ring: {}, data: hasStandby ? { 'x-serfnode': { standby: { every: '30s', failover } } } : {} },
+  volumes: {
+    ring: {},
+    data: hasStandby ? { 'x-serfnode': { standby: { every: '30s', failover } } } : {},
+  },
 })

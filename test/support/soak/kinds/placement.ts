@@ -19,6 +19,10 @@ export const PLACEMENT_ACTIONS: Action[] = [
       afterwards: ['host', 'undrain', host],
     }),
   },
-  { type: 'action', name: 'member-restart', intend: () => ({ argv: ['restart', MEMBER_SERVICE], outcome: {} }) },
+  {
+    type: 'action',
+    name: 'member-restart',
+    intend: () => ({ argv: ['restart', MEMBER_SERVICE], outcome: {} }),
+  },
   { type: 'action', name: 'rebalance', intend: () => ({ argv: ['rebalance'], outcome: {} }) },
 ]

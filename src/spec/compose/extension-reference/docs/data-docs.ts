@@ -39,7 +39,8 @@ services:
     keys: {
       http: {
         type: '`":PORT/PATH"`',
-        meaning: 'Each host requests this of its own replicas twice a second. A status of 2xx passes.',
+        meaning:
+          'Each host requests this of its own replicas twice a second. A status of 2xx passes.',
       },
     },
     rules: 'members.md',
