@@ -1,4 +1,5 @@
 // Finds out which of this host's replicas pass the check of `x-serfnode.primary`.
+import { get } from 'node:http'
 import { createKeyedJobs } from '../../lib/keyed-jobs.ts'
 import { replicaKey } from '../../lib/replica-key.ts'
 import { monotonicNow, pause } from '../../lib/time.ts'
@@ -26,9 +27,8 @@ const request = async (
   stop: AbortSignal,
 ): Promise<number | undefined> => {
   if (address === undefined) return undefined
-  const { get } = await import('node:http')
   return new Promise((resolve) => {
-    const options = { ...check, host: address, agent: false, timeout: TIMEOUT_MS, signal: stop }
+    const options = { ...check, host: address, agent: false, signal: stop }
     const sent = get(options, (response) => {
       resolve(response.statusCode)
       // A server may log a connection that is closed before it has written everything.
