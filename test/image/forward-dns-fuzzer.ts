@@ -135,9 +135,7 @@ await fuzz({ runs: 600, outcomes: ['intact', 'damaged', 'failure'] }, async (ran
 
   const reply = await ask(query)
   assert.ok(reply.length >= HEADER_BYTES)
-  // The forwarder takes an empty datagram for the end of the connection, and goes to the next server.
-  const isForeign =
-    damaged.length > 0 && (damaged.length < HEADER_BYTES || damaged.readUInt16BE(0) !== id)
+  const isForeign = damaged.length < HEADER_BYTES || damaged.readUInt16BE(0) !== id
   if (victim === 'query' || (victim === 'datagram' && isForeign))
     assert.deepEqual(reply, intact, 'a packet that answers no query must not affect one')
   const targetReply = await ask(toQuery(nextId(), `target.${name}`))
