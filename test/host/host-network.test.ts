@@ -46,6 +46,7 @@ const setUp = (changes: Partial<HostNetworkOptions> = {}) => {
     routes: { facts: () => ({}), dnsOptions: () => [], follow: () => {} },
     tunnel: { update: () => undefined, identity: () => undefined, problems: () => [] },
     absentPeers: { update: () => {}, unattended: () => [], silent: () => [] },
+    lostPeers: { update: () => {} },
     names,
     portSupervisor: {
       update: () => {},

@@ -14,6 +14,7 @@ import {
 } from '../../network/topology/plan-router.ts'
 import type { TopologyPeer, TunnelIdentity } from '../../network/topology/topology.ts'
 import type { createAbsentPeerWatch } from '../../network/tunnel/absent-peers.ts'
+import type { createLostPeerWatch } from '../../network/tunnel/lost-peers.ts'
 import type { Routing } from '../../runtime/networks/replica-networks.ts'
 import type { HostAssignments } from '../../runtime/replicas/assignments.ts'
 import type { ObservedReplicas } from '../../runtime/replicas/observed-replicas.ts'
@@ -26,6 +27,7 @@ import {
   describeStaleRouters,
   findAnsweringTransits,
   findUnroutedPeers,
+  toWatchedPeers,
 } from '../../scheduler/addresses/router-peers.ts'
 import { toTopology } from '../../scheduler/addresses/topology.ts'
 import { findAbsentPeers } from '../../scheduler/fencing.ts'
@@ -55,6 +57,7 @@ export type HostNetworkOptions = {
     problems(): readonly string[]
   }
   absentPeers: ReturnType<typeof createAbsentPeerWatch>
+  lostPeers: ReturnType<typeof createLostPeerWatch>
   names: Pick<HostNames, 'update'>
   portSupervisor: PortSupervisor
   /** What this host reported before the agent started. */
@@ -122,6 +125,8 @@ export const createHostNetwork = (options: HostNetworkOptions) => {
     awaitedRouters = awaited
     ports.update({ view, topology, assignments, observed, linkOf: context.links.ofService })
     absentPeers.update(findAbsentPeers(view))
+    // A router that has yet to get its routes would find every peer silent.
+    if (applied) options.lostPeers.update(toWatchedPeers(view, topology.peers))
     routes.follow(topology.networks.map(({ subnet }) => subnet))
     const current = [
       ...findAddressProblems(view),

@@ -4,6 +4,7 @@ import { isDockerError } from '../../drivers/docker/errors.ts'
 import { ensureHelper, startHelper } from '../../drivers/docker/helpers/lifecycle.ts'
 import { NetworkError } from '../errors.ts'
 import { isRunningFirstRouter } from '../legacy/first-router.ts'
+import { isRunningSecondRouter } from '../legacy/second-router.ts'
 import {
   type HostFeatures,
   ROUTER_VERSION,
@@ -36,7 +37,9 @@ export const ensureRouter = (
   })
 
 const hasUsableVersion = (router: ContainerInspect): boolean =>
-  router.Config.Labels[ROUTER_VERSION_LABEL] === ROUTER_VERSION || isRunningFirstRouter(router)
+  router.Config.Labels[ROUTER_VERSION_LABEL] === ROUTER_VERSION ||
+  isRunningFirstRouter(router) ||
+  isRunningSecondRouter(router)
 
 const isCurrent = (router: ContainerInspect, { uplink }: RouterSpec) => {
   const endpoint = router.NetworkSettings.Networks[uplink.network]

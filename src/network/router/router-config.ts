@@ -32,6 +32,11 @@ export type VirtualAddress = {
    * connection is refused.
    */
   backends: readonly string[]
+  /**
+   * A backend that leaves the list loses the TCP connections that came through this address: both ends
+   * get a reset. Without this they go on, as a drain needs.
+   */
+  resetsRemovedBackends?: boolean
 }
 
 export type DnsRecord = { name: string; addresses: readonly string[] }

@@ -8,9 +8,9 @@ export const ROUTER_VERSION_LABEL = 'io.serfnode.router-version'
 
 /**
  * Raise this with any change of the router's scripts or of its container's settings. A router of
- * another version is replaced, which cuts the connections through it; a new image alone does not.
+ * another version is replaced, which cuts the connections through it, unless `legacy/` keeps it.
  */
-export const ROUTER_VERSION = '2'
+export const ROUTER_VERSION = '3'
 
 export type RouterSpec = {
   image: string

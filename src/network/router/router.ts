@@ -8,10 +8,11 @@ import { createWaker } from '../../lib/async.ts'
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { formatStep } from '../../lib/steps.ts'
-import { backoffMs } from '../../lib/time.ts'
+import { backoffMs, pause } from '../../lib/time.ts'
 import { createApplySession } from './apply-session.ts'
 import { type ConnectRouterDocker, connectRouter } from './connect-router.ts'
 import { type EnsureRouterDocker, ensureRouter } from './ensure-router.ts'
+import { findAddressesToReset, resetRemovedBackends } from './reset-connections.ts'
 import type { RouterConfig, RouterStatus } from './router-config.ts'
 import {
   ROUTER_NAME,
@@ -47,6 +48,7 @@ export type Router = {
 }
 
 const RETRY = { firstMs: 100, maxMs: 10_000 }
+const RESET_RETRY_MS = 2_000
 /** The longest delay of a timer. */
 const IDLE_MS = 2 ** 31 - 1
 
@@ -58,6 +60,8 @@ export const openRouter = (options: RouterOptions): Router => {
   let status: RouterStatus = {}
   /** What the router has received since it last started. */
   let sent: { start: string; files: RouterFiles } | undefined
+  /** The last configuration whose removed backends have lost their connections, or are losing them. */
+  let swept: RouterConfig | undefined
 
   const setStatus = (next: RouterStatus): void => {
     const previous = status
@@ -71,14 +75,34 @@ export const openRouter = (options: RouterOptions): Router => {
   const exec = (command: readonly string[]): Promise<string> =>
     execInRouter(docker, name, command, signal)
 
+  /** Nothing waits for this, because an end that does not answer takes seconds. */
+  const sweep = async (config: RouterConfig): Promise<void> => {
+    const addresses = findAddressesToReset(swept, config)
+    swept = config
+    if (addresses.length === 0) return
+    try {
+      await resetRemovedBackends(exec, addresses)
+    } catch (error) {
+      if (signal.aborted) return
+      log.warn({ error: describeError(error) }, 'could not reset connections to a former primary')
+      await pause(RESET_RETRY_MS, signal)
+      swept = undefined
+      wake.now()
+    }
+  }
+
   const configure = async (router: ContainerInspect, wanted: RouterConfig): Promise<void> => {
     const { config, problems } = await connectRouter(docker, router, uplink.network, wanted)
     const files = renderRouterFiles(config, uplink)
     const input = packChangedFiles(files, sent?.files ?? {})
     // If this call fails, it is unknown which files the router has.
     sent = { start: startOf(router), files: {} }
-    const output = await session.apply(input)
+    const output = await session.apply(input).catch((error) => {
+      swept = undefined
+      throw error
+    })
     sent.files = files
+    void sweep(config)
     const publicKey = /^key (.+)$/m.exec(output)?.[1]
     const tunnelProblem = /^tunnel-problem (.*)$/m.exec(output)?.[1]
     if (tunnelProblem !== undefined)

@@ -73,6 +73,8 @@ export type TopologyService = {
   usesApi?: boolean
   /** The proxies of ingress may reach it, on any of its networks. */
   hasRoute?: boolean
+  /** Only its primary may serve, so a former backend loses the connections that came through its name. */
+  hasPrimary?: boolean
   endpoints: readonly TopologyEndpoint[]
 }
 

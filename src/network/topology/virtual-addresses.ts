@@ -8,6 +8,7 @@ import { answersForService, findExportedAttachment, type NetworksByName } from '
 import type { Addresses, TopologyEndpoint, TopologyService } from './topology.ts'
 
 type Backend = Pick<TopologyEndpoint, 'state' | 'location'> & { addresses: Addresses }
+type Target = Omit<VirtualAddress, 'address'>
 
 /** The services' own addresses, the link addresses, and the addresses in the export ranges. */
 export const planVirtualAddresses = (
@@ -32,8 +33,8 @@ const planOwnAddresses = (service: TopologyService, context: RouterContext): Vir
     if (isHeld || !context.dockerIds.has(network)) return []
     const backends = findBackends(service, network, context, answersForService)
     return [
-      { address: ipv4, backends: ofFamily(backends, 'ipv4') },
-      ...(ipv6 === undefined ? [] : [{ address: ipv6, backends: ofFamily(backends, 'ipv6') }]),
+      { address: ipv4, ...toTarget(service, backends, 'ipv4') },
+      ...(ipv6 === undefined ? [] : [{ address: ipv6, ...toTarget(service, backends, 'ipv6') }]),
     ]
   })
 }
@@ -61,7 +62,7 @@ const planEntryAddresses = (
     ...findLegacyBackend(service, context.legacyBackends),
   ])
   return entries.flatMap((address) =>
-    address ? { address, backends: ofFamily(backends, 'ipv4') } : [],
+    address ? { address, ...toTarget(service, backends, 'ipv4') } : [],
   )
 }
 
@@ -70,18 +71,20 @@ const planExportAddresses = (
   networks: NetworksByName,
   context: RouterContext,
 ): VirtualAddress[] => {
-  const backendsByKey = new Map(context.proxyTargets.map(({ key, address }) => [key, [address]]))
+  const targets = new Map<string, Target>(
+    context.proxyTargets.map(({ key, address }) => [key, { backends: [address] }]),
+  )
   for (const service of services) {
     const network = findExportedAttachment(service, networks)?.network
     if (network === undefined) continue
     const backends = findBackends(service, network, context, isReplica)
-    backendsByKey.set(serviceKeyOf(service), ofFamily(backends, 'ipv4'))
+    targets.set(serviceKeyOf(service), toTarget(service, backends, 'ipv4'))
   }
   return Object.entries(context.exports)
     .flatMap(([network, addresses]) =>
       network === INGRESS_NETWORK ? [] : Object.entries(addresses),
     )
-    .map(([key, address]) => ({ address, backends: backendsByKey.get(key) ?? [] }))
+    .map(([key, address]) => ({ address, backends: [], ...targets.get(key) }))
 }
 
 const isReplica = ({ oneOff }: TopologyEndpoint): boolean => oneOff === undefined
@@ -98,6 +101,15 @@ const findBackends = (
   })
   return selectBackends([...attached, ...findLegacyBackend(service, context.legacyBackends)])
 }
+
+const toTarget = (
+  { hasPrimary }: TopologyService,
+  backends: readonly Backend[],
+  family: keyof Addresses,
+): Target => ({
+  backends: ofFamily(backends, family),
+  ...(hasPrimary && { resetsRemovedBackends: true }),
+})
 
 /** Sorted, so that the configuration does not change with the order of the endpoints. */
 const ofFamily = (backends: readonly Backend[], family: keyof Addresses): string[] =>

@@ -1,6 +1,8 @@
 // Compares what the routers of two hosts know of each other. A router learns only from its own node, so
 // one whose node has stopped keeps lacking a host that it did not have by then.
 import type { RouterConfig } from '../../network/router/router-config.ts'
+import type { TopologyPeer } from '../../network/topology/topology.ts'
+import type { WatchedPeer } from '../../network/tunnel/lost-peers.ts'
 import { isDown } from '../liveness.ts'
 import type { HostRecord } from '../state.ts'
 import { type ClusterView, isWorking } from '../view.ts'
@@ -42,6 +44,14 @@ export const findAnsweringTransits = (
   const routed = findRoutedTransits(view, host, applied)
   return routed?.length ? routed.slice(0, MAX_TRANSITS) : undefined
 }
+
+/** The peers that share a network with this host. An answer on any of them keeps their connections. */
+export const toWatchedPeers = (view: ClusterView, peers: readonly TopologyPeer[]): WatchedPeer[] =>
+  peers.flatMap((peer) => {
+    const host = view.state.hosts.get(peer.id)
+    const transits = host ? sharedTransits(view, host) : []
+    return transits.length > 0 ? { ...peer, transits } : []
+  })
 
 /**
  * For `status`: the hosts with containers whose node is away, and whose router lacks this host. `pings`

@@ -50,6 +50,20 @@ const commands = {
     const results = await Promise.all(opened.map(({ socket }) => echoes(socket)))
     return results.filter(Boolean).length
   },
+  /** Opens connections, sends nothing, and returns how they have ended. */
+  wait: async (host, count) => {
+    const opened = await Promise.all(Array.from({ length: Number(count) }, () => open(host, 80, 0)))
+    const ends = opened.map(({ socket }) =>
+      once(socket, 'close').then(
+        () => 'closed',
+        ({ code }) => code,
+      ),
+    )
+    console.log('"open"')
+    await once(process.stdin, 'data')
+    const late = new Promise((resolve) => setTimeout(resolve, 30_000, ['silence']))
+    return [...new Set(await Promise.race([Promise.all(ends), late]))]
+  },
   /** Always from the same port, so that each call continues the same flow. */
   udp: (host) =>
     new Promise((resolve) => {

@@ -38,8 +38,10 @@ describe('an existing router', () => {
     assert.deepEqual(await actions({ version: 'old' }), ['remove'])
   })
 
-  test('of version 1 is kept while it runs', async () => {
-    assert.deepEqual(await actions({ version: '1' }), [])
-    assert.deepEqual(await actions({ version: '1', Running: false }), ['remove'])
+  test('of a released version is kept while it runs', async () => {
+    for (const version of ['1', '2']) {
+      assert.deepEqual(await actions({ version }), [])
+      assert.deepEqual(await actions({ version, Running: false }), ['remove'])
+    }
   })
 })

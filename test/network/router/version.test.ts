@@ -10,7 +10,11 @@ import {
 } from '../../../src/network/router/router-container.ts'
 
 /** The hash of each version. Change an entry only while no release has that version. */
-const HASHES: Record<string, string> = { 1: 'da882c27f102575d', 2: '68d6978d4826163d' }
+const HASHES: Record<string, string> = {
+  1: 'da882c27f102575d',
+  2: '68d6978d4826163d',
+  3: 'c1d8a717b2f601c5',
+}
 
 test("the router's version changes with its scripts and its container's settings", () => {
   const folder = join(import.meta.dirname, '../../../image/rootfs', ROUTER_SCRIPTS)

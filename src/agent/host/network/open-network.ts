@@ -7,8 +7,10 @@ import { describeError } from '../../../lib/errors.ts'
 import { monotonicNow } from '../../../lib/time.ts'
 import { writeDnsmasqHosts } from '../../../network/dns/write-dnsmasq-hosts.ts'
 import { renderPortTable } from '../../../network/ports/render-port-table.ts'
+import { checkPeer } from '../../../network/router/reset-connections.ts'
 import { openRouter } from '../../../network/router/router.ts'
 import { createAbsentPeerWatch } from '../../../network/tunnel/absent-peers.ts'
+import { createLostPeerWatch } from '../../../network/tunnel/lost-peers.ts'
 import { LABEL } from '../../../runtime/labels.ts'
 import { supervisePorts } from '../../../runtime/ports/supervise-ports.ts'
 import { REPLICA_NETWORK } from '../../../runtime/replicas/replica-network.ts'
@@ -88,6 +90,7 @@ export const openHostNetwork = async (context: HostContext) => {
     routes,
     tunnel,
     absentPeers,
+    lostPeers: createLostPeerWatch({ check: (peer) => checkPeer(router.exec, peer), log, signal }),
     names,
     portSupervisor,
     savedFacts: saved.hosts.get(self)?.network,
