@@ -16,27 +16,38 @@ export const isLoopback = (ip = ''): boolean => ip.startsWith('127.') || ip === 
  * Whether a TCP connection to `address` (`ip:port`) succeeds within `ms`. Sends nothing and never
  * rejects: an invalid address gives false.
  */
-export const canConnectTcp = (
+export const canConnectTcp = async (
   address: string,
   ms: number,
   signal?: AbortSignal,
-): Promise<boolean> =>
+): Promise<boolean> => (await probeTcp(address, ms, signal)) === 'open'
+
+type TcpProbeResult = 'open' | 'refused' | 'silent'
+
+/** Like `canConnectTcp`, but tells a refusal, which shows that the machine runs, from no answer. */
+export const probeTcp = (
+  address: string,
+  ms: number,
+  signal?: AbortSignal,
+): Promise<TcpProbeResult> =>
   new Promise((resolve) => {
     const { host, port } = splitHostPort(address)
     // The address comes from a token or a file, so it may be anything.
     const isPort = Number.isInteger(port) && port >= 1 && port <= 65_535
-    if (!isPort || signal?.aborted) return resolve(false)
+    if (!isPort || signal?.aborted) return resolve('silent')
     const socket = connect({ host, port })
-    const end = (isConnected: boolean): void => {
+    const end = (result: TcpProbeResult): void => {
       clearTimeout(timer)
       signal?.removeEventListener('abort', onAbort)
       socket.destroy()
-      resolve(isConnected)
+      resolve(result)
     }
-    const onAbort = (): void => end(false)
+    const onAbort = (): void => end('silent')
     // Not the socket's own timeout, which starts only after name resolution.
-    const timer = setTimeout(() => end(false), ms)
+    const timer = setTimeout(() => end('silent'), ms)
     signal?.addEventListener('abort', onAbort, { once: true })
-    socket.once('connect', () => end(true))
-    socket.once('error', () => end(false))
+    socket.once('connect', () => end('open'))
+    socket.once('error', ({ code }: NodeJS.ErrnoException) =>
+      end(code === 'ECONNREFUSED' ? 'refused' : 'silent'),
+    )
   })

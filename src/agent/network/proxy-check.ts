@@ -1,4 +1,6 @@
-import { canConnectTcp, joinHostPort } from '../../lib/net.ts'
+import type { Member } from '../../cluster/catalog/member.ts'
+import { createWaker } from '../../lib/async.ts'
+import { canConnectTcp, joinHostPort, probeTcp, splitHostPort } from '../../lib/net.ts'
 import { alignedDelayMs, pause, TICK_MS } from '../../lib/time.ts'
 import type { ProxyRoute } from '../../network/endpoints/endpoint.ts'
 import type { EndpointView } from '../../network/endpoints/endpoint-view.ts'
@@ -6,6 +8,10 @@ import { closeDeadSessions } from './proxy-service.ts'
 
 const CHECK_INTERVAL_MS = 2 * TICK_MS
 const CONNECT_TIMEOUT_MS = 3_000
+/** Enough for two SYNs. Serf has already waited for seconds. */
+const LOST_TIMEOUT_MS = 2_000
+/** The longest delay of a timer. */
+const IDLE_MS = 2 ** 31 - 1
 
 type ProxyCheckOptions = {
   names: { snapshot(): EndpointView }
@@ -44,9 +50,60 @@ export const checkRemoteProxies = async (options: ProxyCheckOptions): Promise<vo
     )
       onUnreachable(unreachable)
     previous = unreachable
-    await closeDeadSessions((address) => proxies.has(address), canConnect).catch(() => {
+    await closeDeadSessions(
+      // Port 0 may be a container on this engine. The kernel reports when that one exits.
+      ({ server }) =>
+        server === '' || server.endsWith(':0') || proxies.has(server) ? undefined : server,
+      async (address) => !(await canConnect(address)),
+    ).catch(() => {
       // The local proxy is not running. The next check tries again.
     })
+  }
+}
+
+type ListedMember = Pick<Member, 'addr' | 'port' | 'status' | 'tags'>
+
+/** By IP address: the gossip and proxy ports of the machines that have a failed member, and no live one. */
+export const findLostMachines = (members: readonly ListedMember[]): Map<string, number[]> => {
+  const lost = new Map<string, number[]>()
+  for (const { addr, port, status, tags } of members) {
+    if (status === 'failed') lost.set(addr, [port, Number(tags['fwd'])].filter(Boolean))
+  }
+  for (const { addr, status } of members) if (status === 'alive') lost.delete(addr)
+  return lost
+}
+
+/** Closes the connections to and from a failed member, unless its machine still answers. */
+export const createLostMemberCheck = () => {
+  const wake = createWaker()
+  let lost = findLostMachines([])
+
+  const closeSessions = async (signal: AbortSignal): Promise<void> => {
+    const isSilent = async (ip: string): Promise<boolean> => {
+      const probe = (port: number) => probeTcp(joinHostPort(ip, port), LOST_TIMEOUT_MS, signal)
+      const results = await Promise.all((lost.get(ip) ?? []).map(probe))
+      return !signal.aborted && results.every((result) => result === 'silent')
+    }
+    await closeDeadSessions(
+      ({ client, server }) => [client, splitHostPort(server).host].find((ip) => lost.has(ip)),
+      isSilent,
+    ).catch(() => {
+      // The local proxy is not running. The next check tries again.
+    })
+  }
+
+  return {
+    update: (members: readonly ListedMember[]): void => {
+      const before = lost
+      lost = findLostMachines(members)
+      if ([...lost.keys()].some((ip) => !before.has(ip))) wake.now()
+    },
+    run: async (signal: AbortSignal): Promise<void> => {
+      while (!signal.aborted) {
+        if (lost.size > 0) await closeSessions(signal)
+        await wake.next(lost.size > 0 ? alignedDelayMs(CHECK_INTERVAL_MS) : IDLE_MS, signal)
+      }
+    },
   }
 }
 

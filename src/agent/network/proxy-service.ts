@@ -133,45 +133,44 @@ const waitUntilApplied = async (target: ProxyTarget, signal: AbortSignal): Promi
   throw new Error('HAProxy did not load its new configuration')
 }
 
+/** `client` is an IP address. `server` has a port too, which is 0 if it is the one that the client called. */
+type ProxySession = { client: string; server: string }
+
 /**
- * Closes open connections to backends whose host is gone, on which a client would otherwise wait for
- * 15 minutes. `isAlive` says whether the cluster still has a member at the address.
+ * Closes open connections with peers that are gone, on which the other end would otherwise wait.
+ * `findSuspect` returns the address of a session's peer if that is in doubt, and `isDead` decides.
  */
 export const closeDeadSessions = async (
-  isAlive: (address: string) => boolean,
-  canConnect: (address: string) => Promise<boolean>,
+  findSuspect: (session: ProxySession) => string | undefined,
+  isDead: (address: string) => Promise<boolean>,
 ): Promise<void> => {
   // HAProxy has never run. Checking the socket is cheaper than asking s6, which starts a process.
   if (!existsSync(MASTER_SOCKET)) return
-  const verdicts = new Map<string, Promise<boolean>>()
-  const isDead = (address: string): Promise<boolean> => {
-    const verdict = verdicts.get(address) ?? canConnect(address).then((isReachable) => !isReachable)
-    verdicts.set(address, verdict)
-    return verdict
-  }
-  for (const worker of parseWorkerPids(await sendCommands(['show proc'], MASTER_SOCKET))) {
-    const sendToWorker = (command: string) =>
-      sendCommands([`@!${worker} ${command}`], MASTER_SOCKET)
-    const servers = parseServerState(await sendToWorker('show servers state'))
-    const listSuspectSessions = async () =>
-      parseSessions(await sendToWorker('show sess')).flatMap(({ id, backend, server }) => {
-        const address = servers.get(backend)?.get(server)?.address
-        // Port 0 marks a container on this engine. The kernel reports when that one exits.
-        return address === undefined || address.endsWith(':0') || isAlive(address)
-          ? []
-          : { id, address }
-      })
-    for (const address of new Set(
-      (await listSuspectSessions()).map((session) => session.address),
-    )) {
-      if (!(await isDead(address))) continue
-      // List the sessions again: the check took seconds, and HAProxy reuses session ids.
-      for (const session of await listSuspectSessions()) {
-        if (session.address === address) await sendToWorker(`shutdown session ${session.id}`)
+  const workers = parseWorkerPids(await sendCommands(['show proc'], MASTER_SOCKET))
+  const listSuspectSessions = async () => {
+    const sessions = []
+    for (const worker of workers) {
+      const servers = parseServerState(await sendToWorker(worker, 'show servers state'))
+      for (const session of parseSessions(await sendToWorker(worker, 'show sess'))) {
+        const server = servers.get(session.backend)?.get(session.server)?.address ?? ''
+        const address = findSuspect({ client: session.client, server })
+        if (address !== undefined) sessions.push({ worker, id: session.id, address })
       }
     }
+    return sessions
+  }
+  const suspects = [...new Set((await listSuspectSessions()).map(({ address }) => address))]
+  const verdicts = await Promise.all(suspects.map(isDead))
+  const dead = suspects.filter((_, index) => verdicts[index])
+  if (dead.length === 0) return
+  // List the sessions again: the check took seconds, and HAProxy reuses session ids.
+  for (const { worker, id, address } of await listSuspectSessions()) {
+    if (dead.includes(address)) await sendToWorker(worker, `shutdown session ${id}`)
   }
 }
+
+const sendToWorker = (worker: string, command: string): Promise<string> =>
+  sendCommands([`@!${worker} ${command}`], MASTER_SOCKET)
 
 /** Returns no statistics if the proxy does not answer. */
 const readServerStats = (): Promise<string> => sendCommands(['show stat -1 4 -1']).catch(() => '')

@@ -21,7 +21,7 @@ import type { HostServiceRoutes } from '../../network/proxy/haproxy-backends.ts'
 import { containerAddress } from '../node/local-node.ts'
 import type { NodeContext } from '../wiring/node-context.ts'
 import { createNearbyMembers } from './nearby-members.ts'
-import { checkRemoteProxies } from './proxy-check.ts'
+import { checkRemoteProxies, createLostMemberCheck } from './proxy-check.ts'
 import { createProxyRunner } from './proxy-runner.ts'
 import { isProxyRunning, saveCertificate } from './proxy-service.ts'
 
@@ -57,6 +57,7 @@ export const createNodeProxy = (context: NodeContext) => {
           onProblem: (problem) => onProblem('proxy', problem),
         })
       : undefined
+  const lostMembers = runner && createLostMemberCheck()
   let published: PublishedNames = { services: [], endpoints: new Map() }
   let routedServices: readonly NodeInfo[] = []
   let servedPorts: readonly number[] = []
@@ -76,6 +77,7 @@ export const createNodeProxy = (context: NodeContext) => {
 
   const reconcile = async (signal: AbortSignal): Promise<void> => {
     const { services, members } = catalog.snapshot()
+    lostMembers?.update(members)
     const nearby = (await nearbyMembers?.find(members)) ?? new Map()
     const locations = locateMembers(members, nearby, {
       self: boot.id,
@@ -186,7 +188,13 @@ export const createNodeProxy = (context: NodeContext) => {
       certificateId = secret && clusterId(secret)
       wake.now()
     },
-    run: () => runTogether(signal, [wakeOnCatalogChange, reconcileLoop, checkOtherProxies]),
+    run: () =>
+      runTogether(signal, [
+        wakeOnCatalogChange,
+        reconcileLoop,
+        checkOtherProxies,
+        (until) => lostMembers?.run(until),
+      ]),
   }
 }
 

@@ -99,6 +99,8 @@ const hostsFrontendLines = ({ served, certificate, serviceAddress }: ProxySpec):
   return [
     'frontend hosts',
     `  bind ${bind} ${tlsOptions(certificate)} ssl-min-ver TLSv1.3`,
+    // For a dead client whose address is not the one that it advertised, as behind NAT.
+    ...['idle 10s', 'intvl 5s', 'cnt 4'].map((setting) => `  clitcpka-${setting}`),
     ...ports.map(
       (target) => `  use_backend own_${target} if { ssl_fc_sni ${target}${SNI_SUFFIX} }`,
     ),

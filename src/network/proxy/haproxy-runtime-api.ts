@@ -63,13 +63,16 @@ export const parseConnectionCounts = (
 /** Server-side states before the connection is established. HAProxy redispatches these itself. */
 const CONNECTING = /\bscb=\[[0-7],/
 
-/** Parses the established connections in `show sess`. */
+/** Parses the established connections in `show sess`. `client` is an IP address, if it has one. */
 export const parseSessions = (
   response: string,
-): { id: string; backend: string; server: string }[] =>
+): { id: string; client: string; backend: string; server: string }[] =>
   response.split('\n').flatMap((line) => {
     const [, id, backend, server] = /^(0x[0-9a-f]+): .*\bbe=(\S+) srv=(\S+)/.exec(line) ?? []
-    return id && backend && server && !CONNECTING.test(line) ? [{ id, backend, server }] : []
+    const [, client = ''] = /\bsrc=(?:::ffff:(?=\d+\.))?(\S+):\d+ /.exec(line) ?? []
+    return id && backend && server && !CONNECTING.test(line)
+      ? [{ id, client, backend, server }]
+      : []
   })
 
 /**

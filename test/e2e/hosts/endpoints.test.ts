@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { eventually } from '../../support/eventually.ts'
+import { eventually, untilEqual } from '../../support/eventually.ts'
 import { IMAGE } from '../../support/images.ts'
 import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
@@ -11,7 +11,7 @@ import { noLab } from '../../support/lab/requirements.ts'
 import { manyRequests } from '../../support/many-requests.ts'
 
 const PORT = 5432
-const SERVER = `require('http').createServer((_, to) => to.end('NAME')).listen(${PORT})`
+const SERVER = `require('http').createServer({ keepAliveTimeout: 0 }, (_, to) => to.end('NAME')).listen(${PORT})`
 
 /** A child that listens on a port that no host publishes. */
 const project = (name: string, overrides: object): string =>
@@ -96,6 +96,35 @@ describe('the endpoint of a role, by name and port', { skip: noLab() }, () => {
     await untilAnsweredBy('users', 'users')
   })
 
+  /** Opens a connection that stays idle, and waits until the server has answered on it. */
+  const holdIdle = async (from: LabNode, to: string, name: string): Promise<void> => {
+    const script = `
+      const note = (word) => require('fs').writeFileSync('/tmp/${name}', word)
+      const socket = require('net').connect(${PORT}, '${to}')
+      socket.write('GET / HTTP/1.1\\r\\nHost: x\\r\\n\\r\\n')
+      socket.once('data', () => note('open')).on('error', () => {}).on('close', () => note('closed'))`
+    await from.host.docker('exec', '-d', from.container, 'node', '-e', script)
+    await untilEqual(() => from.inside('cat', `/tmp/${name}`), 'open')
+  }
+  /** The connections that the child of `client` has accepted. */
+  const countAccepted = async (): Promise<number> => {
+    const sockets = await client.inside('cat', '/proc/net/tcp', '/proc/net/tcp6')
+    return sockets.match(new RegExp(`:${PORT.toString(16)} \\w+:\\w{4} 01 `, 'gi'))?.length ?? 0
+  }
+
+  test('keeps idle connections in both directions while the agents restart', async () => {
+    await untilEqual(countAccepted, 0)
+    await holdIdle(client, 'orders', 'outbound')
+    await holdIdle(orders, 'client', 'inbound')
+    for (const node of [orders, client])
+      await node.inside('s6-svc', '-wR', '-r', '/run/service/agent')
+    await untilAnsweredBy('orders', 'orders')
+    assert.deepEqual(
+      [await client.inside('cat', '/tmp/outbound'), await countAccepted()],
+      ['open', 1],
+    )
+  })
+
   test('balances over all members of a role, and does not wait for a dead host', async () => {
     await eventually(async () => {
       const { answers } = await request('all.web', 20)
@@ -117,5 +146,10 @@ describe('the endpoint of a role, by name and port', { skip: noLab() }, () => {
     assert.deepEqual([answers, errors], [{ 'web-b': 100 }, {}])
     await untilAnsweredBy('web', 'web-b')
     assert.equal(await held, 'closed')
+  })
+
+  test('has ended the idle connections to and from that host', async () => {
+    await untilEqual(() => client.inside('cat', '/tmp/outbound'), 'closed')
+    await untilEqual(countAccepted, 0)
   })
 })

@@ -53,9 +53,18 @@ describe('the HAProxy runtime API', () => {
 `
     assert.deepEqual(parseSessions(response)[0], {
       id: '0x5581',
+      client: '127.0.0.1',
       backend: '127.77.0.5',
       server: 'sab12',
     })
+  })
+
+  test("yields a client's address as Serf writes it, also from a dual-stack listener", () => {
+    const line = (source: string) => `0x1: proto=tcpv6 src=${source}:40 fe=hosts be=own_80 srv=s\n`
+    assert.deepEqual(
+      parseSessions(line('::ffff:10.0.0.1') + line('fd00::1')).map(({ client }) => client),
+      ['10.0.0.1', 'fd00::1'],
+    )
   })
 
   test('omits connections that are not established yet', () => {
