@@ -27,20 +27,23 @@ export const createLostPeerWatch = (options: LostPeerWatchOptions) => {
   let peers = new Map<string, WatchedPeer>()
   /** By host id. Each ends when its host goes down, comes back or is removed. */
   const watches = new Map<string, AbortController>()
+  let isFailing = false
 
   /** Whether the router is silent. Undefined if this host's own could not ask. */
   const check = async (peer: WatchedPeer, mayReset: boolean): Promise<boolean | undefined> => {
     const { name, transits, addresses } = peer
     try {
       const { isSilent, count } = await options.check({ transits, addresses, mayReset })
+      isFailing = false
       const text = isSilent
         ? `reset the connections with ${name}, which is down and whose router does not answer`
         : `reset the connections that ${name} still had open from before its outage`
       if (count > 0) log.info({ connections: count }, text)
       return isSilent
     } catch (error) {
-      if (!signal.aborted)
+      if (!signal.aborted && !isFailing)
         log.warn({ error: describeError(error) }, `could not check the connections with ${name}`)
+      isFailing = true
       return undefined
     }
   }
@@ -48,11 +51,12 @@ export const createLostPeerWatch = (options: LostPeerWatchOptions) => {
   /** `former` has its addresses from before: a `direct` service takes its own to another host. */
   const watchOutage = async (first: WatchedPeer, former: readonly string[], until: AbortSignal) => {
     let peer: WatchedPeer = { ...first, addresses: [...new Set([...first.addresses, ...former])] }
+    log.info({}, `${first.name} is down; its connections end unless its router answers`)
     // A router that runs without its node may miss one ping.
     for (let misses = 0, hasAnswered = false; !until.aborted; peer = peers.get(peer.id) ?? peer) {
       const isSilent = await check(peer, !hasAnswered || misses > 0)
       hasAnswered ||= isSilent === false
-      misses = isSilent === false ? 0 : misses + 1
+      if (isSilent !== undefined) misses = isSilent ? misses + 1 : 0
       await pause(backoffMs(Math.max(misses - 1, 0), retry), until)
     }
   }

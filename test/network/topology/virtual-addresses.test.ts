@@ -29,6 +29,25 @@ describe('a virtual address', () => {
     assert.deepEqual(backendsOf('fd00::10'), ['fd00::100', 'fd00::101'])
   })
 
+  test('resets the connections of former backends if its service has a primary, wherever it is called', () => {
+    const on = { shop_default: {}, dual: {} }
+    const { config, links, resolve } = plan([
+      service('shop/db', 10, { on, containers: { 100: {} }, hasPrimary: true }),
+      service('blog/web', 11, { containers: { 101: {} } }),
+    ])
+    const resets = (address: string | undefined) =>
+      config.virtualAddresses.find((each) => each.address === address)?.resetsRemovedBackends
+    const [exported] = resolve('10.2.0.101', 'db.shop.serf') ?? []
+    for (const address of ['10.1.0.10', 'fd00::10', links.ofService('shop/db'), exported])
+      assert.equal(resets(address), true, address)
+    for (const address of [
+      '10.2.0.11',
+      links.ofService('blog/web'),
+      links.ofEndpoint('10.1.0.100'),
+    ])
+      assert.equal(resets(address), undefined, address)
+  })
+
   test('is never one that a container holds', () => {
     const direct = plan([service('shop/db', 10, { addressing: 'direct' })])
     assert.equal(direct.backendsOf('10.1.0.10'), undefined)
