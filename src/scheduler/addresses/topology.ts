@@ -110,6 +110,7 @@ const toService = (
       ({ network }) => network.scope === 'host' && !network.internal,
     ),
     ...(firstPort && { firstPort }),
+    ...(spec.primary && { hasPrimary: true }),
     ...((spec.uses_api || service.rollbackTarget?.uses_api) && { usesApi: true }),
     endpoints,
   }

@@ -22,6 +22,7 @@ describe('the name of a service with a primary', () => {
     const sim = start()
     assert.deepEqual(listBackends(sim), ['', '', ''])
     assert.equal(serviceOn(sim, 'h1', 'db').state, 'starting')
+    assert.equal(topologyOf(sim).services[0]?.hasPrimary, true)
     setPrimary(sim, 2)
     assert.deepEqual(listBackends(sim), ['2', '2', '2'])
     assert.equal(serviceOn(sim, 'h1', 'db').state, 'ready')
