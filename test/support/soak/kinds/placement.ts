@@ -1,3 +1,4 @@
+import { MEMBER_SERVICE } from '../app/compose-file.ts'
 import type { Action } from './kind.ts'
 
 export const PLACEMENT_ACTIONS: Action[] = [
@@ -17,6 +18,11 @@ export const PLACEMENT_ACTIONS: Action[] = [
       outcome: { drained: host },
       afterwards: ['host', 'undrain', host],
     }),
+  },
+  {
+    type: 'action',
+    name: 'member-restart',
+    intend: () => ({ argv: ['restart', MEMBER_SERVICE], outcome: {} }),
   },
   { type: 'action', name: 'rebalance', intend: () => ({ argv: ['rebalance'], outcome: {} }) },
 ]
