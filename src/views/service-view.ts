@@ -4,7 +4,7 @@
 import type { InferReadonly } from '../lib/described-schemas.ts'
 import { splitServiceKey } from '../lib/replica-key.ts'
 import type { ServicePorts } from '../runtime/ports/port-status.ts'
-import { listSlowDrains } from '../scheduler/addresses/drains.ts'
+import { listSlowDrains, listUnconfirmedServices } from '../scheduler/addresses/drains.ts'
 import { createDependencyChecker, formatDependency } from '../scheduler/dependencies.ts'
 import { describeObstacle } from '../scheduler/dependency-obstacles.ts'
 import { listUnmetPlacements } from '../scheduler/held-by-data.ts'
@@ -15,6 +15,7 @@ import { diffSpecs } from '../spec/service/diff-specs.ts'
 import { formatSchedule } from '../spec/service/policies.ts'
 import { isOneOffSpec, isSuspended } from '../spec/service/service-spec.ts'
 import type { LegacyPorts } from './legacy/project-ports.ts'
+import { listAwaitedMembers, toServiceMemberFields } from './member-view.ts'
 import { toMountViews } from './mount-view.ts'
 import { referToRelease } from './release-reference.ts'
 import { deriveReplicaState } from './replica-state.ts'
@@ -29,16 +30,20 @@ export const toServiceViews = (
   localPorts: ReadonlyMap<string, ServicePorts>,
   legacyPorts: LegacyPorts = new Map(),
 ): ServiceView[] => {
+  const liveHosts = [...view.state.hosts].filter(([id]) => isWorking(view, id))
   const context: StatusContext = {
     view,
     slotsByService: groupByService(view.slots),
-    liveHosts: [...view.state.hosts].filter(([id]) => isWorking(view, id)),
-    releasing: servicesWithClaims(view, 'releasing'),
+    liveHosts,
+    releasing: new Set([
+      ...servicesWithClaims(view, 'releasing'),
+      ...liveHosts.flatMap(([, host]) => listUnconfirmedServices(view, host)),
+    ]),
     legacyPorts,
     localPorts,
     dependencies: createDependencyChecker(view),
   }
-  const slowDrains = context.liveHosts.flatMap(([, host]) => listSlowDrains(view, host))
+  const slowDrains = liveHosts.flatMap(([, host]) => listSlowDrains(view, host))
   return [...view.state.services]
     .filter(([, { spec }]) => !isOneOffSpec(spec))
     .map(([key, service]) => {
@@ -87,6 +92,7 @@ const toServiceView = (
     ...status,
     ...(rollback && { rollback }),
     ready: slots.filter((slot) => deriveReplicaState(slot, context.view.liveness).isReady).length,
+    ...toServiceMemberFields(spec, slots, context.view),
     open_at:
       context.localPorts.get(serviceKey)?.open ??
       context.legacyPorts.get(project)?.at.get(name) ??
@@ -133,11 +139,12 @@ const describeReplica = (
   const { status, version } = report
   // Its host runs the stable version while the update is held, and reports no wait.
   const unmet = version === slot.service.rollbackTarget?.version ? dependencies.unmet(slot) : []
+  const awaited = [...unmet.map(formatDependency), ...listAwaitedMembers(slot, view)]
   return {
     ...status,
     ...(version && { version }),
     ...(isRestartDue(slot, status.since, context) && { restart_due: true }),
-    ...(unmet.length > 0 && { waiting_for: unmet.map(formatDependency) }),
+    ...(awaited.length > 0 && { waiting_for: awaited }),
   }
 }
 
