@@ -20,11 +20,13 @@ fail() { log "$*"; exit 1; }
 # Serfnode rewrites the file when a value changes, and it is missing or incomplete for that moment.
 # Without Serfnode, this is the only member.
 read_member_file() {
-  local text='SERFNODE_MEMBER_NUMBER=1 SERFNODE_MEMBERS=db-1 SERFNODE_FOUNDING=true'
-  if [ -n "${SERFNODE_MEMBER:-}" ]; then
+  local text
+  if [ -z "${SERFNODE_MEMBER:-}" ]; then
+    SERFNODE_MEMBER_NUMBER=1 SERFNODE_MEMBERS=db-1 SERFNODE_FOUNDING=true
+  else
     until text=$(cat /etc/serfnode/member) && [[ $text =~ SERFNODE_FOUNDING=(true|false) ]]; do sleep 0.5; done
+    eval "$text"
   fi
-  eval "$text"
   me=$SERFNODE_MEMBER_NUMBER
 }
 
