@@ -1,4 +1,5 @@
 # MariaDB with Galera: one member on each of three hosts. Apps connect to db:3306.
+# The manual is docs/reference/mariadb-recipe.md of Serfnode.
 services:
   db:
     build: .
