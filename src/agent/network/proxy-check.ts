@@ -1,5 +1,6 @@
 import type { Member } from '../../cluster/catalog/member.ts'
 import { createWaker } from '../../lib/async.ts'
+import type { Logger } from '../../lib/log.ts'
 import { canConnectTcp, joinHostPort, probeTcp, splitHostPort } from '../../lib/net.ts'
 import { alignedDelayMs, pause, TICK_MS } from '../../lib/time.ts'
 import type { ProxyRoute } from '../../network/endpoints/endpoint.ts'
@@ -74,7 +75,7 @@ export const findLostMachines = (members: readonly ListedMember[]): Map<string, 
 }
 
 /** Closes the connections to and from a failed member, unless its machine still answers. */
-export const createLostMemberCheck = () => {
+export const createLostMemberCheck = (log: Logger) => {
   const wake = createWaker()
   let lost = findLostMachines([])
 
@@ -84,12 +85,13 @@ export const createLostMemberCheck = () => {
       const results = await Promise.all((lost.get(ip) ?? []).map(probe))
       return !signal.aborted && results.every((result) => result === 'silent')
     }
-    await closeDeadSessions(
+    // It fails if the local proxy is not running. The next check tries again.
+    const closed = await closeDeadSessions(
       ({ client, server }) => [client, splitHostPort(server).host].find((ip) => lost.has(ip)),
       isSilent,
-    ).catch(() => {
-      // The local proxy is not running. The next check tries again.
-    })
+    ).catch(() => [])
+    for (const ip of closed)
+      log.info({}, `closed the proxy's connections with ${ip}, which does not answer`)
   }
 
   return {

@@ -139,13 +139,14 @@ type ProxySession = { client: string; server: string }
 /**
  * Closes open connections with peers that are gone, on which the other end would otherwise wait.
  * `findSuspect` returns the address of a session's peer if that is in doubt, and `isDead` decides.
+ * Returns the addresses whose connections it has closed.
  */
 export const closeDeadSessions = async (
   findSuspect: (session: ProxySession) => string | undefined,
   isDead: (address: string) => Promise<boolean>,
-): Promise<void> => {
+): Promise<string[]> => {
   // HAProxy has never run. Checking the socket is cheaper than asking s6, which starts a process.
-  if (!existsSync(MASTER_SOCKET)) return
+  if (!existsSync(MASTER_SOCKET)) return []
   const workers = parseWorkerPids(await sendCommands(['show proc'], MASTER_SOCKET))
   const listSuspectSessions = async () => {
     const sessions = []
@@ -162,11 +163,12 @@ export const closeDeadSessions = async (
   const suspects = [...new Set((await listSuspectSessions()).map(({ address }) => address))]
   const verdicts = await Promise.all(suspects.map(isDead))
   const dead = suspects.filter((_, index) => verdicts[index])
-  if (dead.length === 0) return
+  if (dead.length === 0) return []
   // List the sessions again: the check took seconds, and HAProxy reuses session ids.
   for (const { worker, id, address } of await listSuspectSessions()) {
     if (dead.includes(address)) await sendToWorker(worker, `shutdown session ${id}`)
   }
+  return dead
 }
 
 const sendToWorker = (worker: string, command: string): Promise<string> =>

@@ -57,7 +57,7 @@ export const createNodeProxy = (context: NodeContext) => {
           onProblem: (problem) => onProblem('proxy', problem),
         })
       : undefined
-  const lostMembers = runner && createLostMemberCheck()
+  const lostMembers = runner && createLostMemberCheck(log)
   let published: PublishedNames = { services: [], endpoints: new Map() }
   let routedServices: readonly NodeInfo[] = []
   let servedPorts: readonly number[] = []

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { eventually, untilEqual } from '../../support/eventually.ts'
+import { eventually, untilEqual, untilMatch } from '../../support/eventually.ts'
 import { IMAGE } from '../../support/images.ts'
 import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
@@ -151,5 +151,8 @@ describe('the endpoint of a role, by name and port', { skip: noLab() }, () => {
   test('has ended the idle connections to and from that host', async () => {
     await untilEqual(() => client.inside('cat', '/tmp/outbound'), 'closed')
     await untilEqual(countAccepted, 0)
+    // Keepalive would have ended them too, but later.
+    const log = () => client.host.exec(['sh', '-c', 'docker logs client 2>&1'])
+    await untilMatch(log, /closed the proxy's connections with/)
   })
 })
