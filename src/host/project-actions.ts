@@ -2,7 +2,7 @@
 
 import type { ProjectsApi } from '../api/server/projects-api.ts'
 import type { Table } from '../cluster/store/table.ts'
-import { replicaKey, replicaService, toServiceKey } from '../lib/replica-key.ts'
+import { toServiceKey } from '../lib/replica-key.ts'
 import { setAlertSettings } from '../policies/alerts/alert-settings.ts'
 import { networksToLayOut } from '../scheduler/addresses/plan-edits.ts'
 import {
@@ -46,6 +46,7 @@ import { toDeployView, toReleaseViews } from '../views/release-view.ts'
 import type { ServiceView } from '../views/service-view.ts'
 import type { Quarantine } from './identity/quarantine.ts'
 import { createPolicyActions } from './policy-actions.ts'
+import { createReplicaActions } from './replica-actions.ts'
 import { createRiskActions } from './risk-actions.ts'
 import type { RunningHost } from './running-host.ts'
 
@@ -198,35 +199,7 @@ export const createProjectActions = ({
       readDeploys((await awaitHost(true)).host.table, project).map(toDeployView),
     releases: async (filter) =>
       toReleaseViews((await awaitHost(true)).view.state, serviceViews(), filter),
-    controlReplicas: async (
-      project,
-      { replicas, after_dependencies, timeout_s, allow_outage, ...rest },
-    ) => {
-      const request = { ...rest, awaitsDependencies: after_dependencies, timeoutS: timeout_s }
-      if (request.action !== 'restart' && request.action !== 'start') checkUserProject(project)
-      const keys = replicas.map(({ service, number }) => replicaKey({ project, service, number }))
-      const { host, view } = await awaitHost()
-      const unknown = keys.find((key) => !view.slots.some((slot) => slot.key === key))
-      if (unknown) throw new SchedulerError('not-found', `there is no replica ${unknown}`)
-      const isGuarded = !allow_outage && ['shutdown', 'restart'].includes(request.action)
-      const send = (key: string): Promise<void> => {
-        const run = () => host.requestReplica({ ...request, key })
-        const isMember = view.state.services.get(replicaService(key))?.spec.members
-        return isMember && isGuarded ? host.stopMember(key, run) : run()
-      }
-      await Promise.all(keys.map(send))
-      const current = await awaitHost()
-      if (request.action === 'remove' && request.volumes) {
-        forgetVolumes(
-          current.host.table,
-          current.view,
-          ({ service, anonymous, ...volume }) =>
-            volume.host === view.self && keys.includes(`${service}/${anonymous?.number}`),
-        )
-      }
-      // The client reads the new state next.
-      current.host.step()
-    },
+    ...createReplicaActions({ awaitHost }),
     hosts: async (hypothesis) => {
       try {
         return describe(simulate((await awaitHost()).view, hypothesis))

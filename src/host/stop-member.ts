@@ -13,7 +13,12 @@ const WAIT = { timeoutMs: 10_000, intervalMs: 100 }
 export const stopMember = async (
   key: string,
   stop: () => Promise<void>,
-  { state, step, signal }: { state: HostState; step(): void; signal: AbortSignal },
+  {
+    state,
+    step,
+    now,
+    signal,
+  }: { state: HostState; step(): void; now(): number; signal: AbortSignal },
 ): Promise<void> => {
   const findSlot = () => state.view?.slots.find((slot) => slot.key === key)
   state.manualStops ??= new Set()
@@ -24,7 +29,7 @@ export const stopMember = async (
       const slot = findSlot()
       return !slot || !state.view || mayStop(slot, state.view)
     }
-    if (await pollUntil(isAgreed, { ...WAIT, signal })) return await stop()
+    if (await pollUntil(isAgreed, { ...WAIT, signal, now })) return await stop()
     const slot = findSlot()
     const reason = slot && state.view && checkSpareMember(slot, state.view)
     throw new SchedulerError(

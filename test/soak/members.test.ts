@@ -31,7 +31,12 @@ describe("the soak test's invariants on members", () => {
   test('want each member once, on a host of its own', () => {
     const find = (...names: string[]) =>
       findMisplacedMembers(
-        names.map(([number, host]) => ({ service: 'ring', number, host, container: '' })),
+        names.map(([number, host = '']) => ({
+          service: 'ring',
+          number: Number(number),
+          host,
+          container: '',
+        })),
       ).length
     assert.deepEqual([find('1a', '2b', '3c'), find('1a', '3c')], [0, 0])
     assert.deepEqual([find('1a'), find('1a', '2a', '3c'), find('1a', '1b', '3c')], [1, 1, 1])

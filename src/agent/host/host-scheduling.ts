@@ -125,6 +125,7 @@ export const openHostScheduling = async (identified: IdentifiedHost) => {
       (await import('../../host/stop-member.ts')).stopMember(key, stop, {
         state,
         step: pass.step,
+        now: monotonicNow,
         signal,
       }),
     reserveOneOff: async (view, request) => {

@@ -4,12 +4,13 @@
 import type { FileToWrite } from '../../drivers/docker/api/archive.ts'
 import type { ContainerCreate } from '../../drivers/docker/container-types.ts'
 import { describeError } from '../../lib/errors.ts'
+import type { Logger } from '../../lib/log.ts'
 import { withMemberVolumes } from '../../spec/service/members.ts'
+import type { RuntimeDocker } from '../docker.ts'
 import { updateContainerFiles } from '../files/container-files.ts'
 import type { HostAssignments } from './assignments.ts'
 import type { DesiredReplicas } from './pass-types.ts'
 import type { Replica } from './rollout.ts'
-import type { SuperviseReplicasOptions } from './supervise-options.ts'
 
 const memberName = ({ project, service }: Replica, number: number): string =>
   `${project}-${service}-${number}`
@@ -48,10 +49,7 @@ const toFile = (content: string): FileToWrite => ({
   mode: 0o644,
 })
 
-export const createMemberFiles = ({
-  docker,
-  log,
-}: Pick<SuperviseReplicasOptions, 'docker' | 'log'>) => {
+export const createMemberFiles = ({ docker, log }: { docker: RuntimeDocker; log: Logger }) => {
   /** By replica id: the content that its container has got last. */
   const written = new Map<string, string>()
   let current: HostAssignments = {}

@@ -4,6 +4,7 @@
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
+import type { PlacementView } from '../../../src/views/placement-view.ts'
 import { eventually } from '../../support/eventually.ts'
 import { IMAGE } from '../../support/images.ts'
 import { commandOn } from '../../support/lab/command.ts'
@@ -52,12 +53,14 @@ describe('a service with members', { skip: noLab() }, () => {
     return stdout + stderr
   }
   const members = async () => {
-    const { replicas, hosts } = JSON.parse(await run(h1, 'ps', '--services', '--json'))
+    const { replicas, hosts }: PlacementView = JSON.parse(
+      await run(h1, 'ps', '--services', '--json'),
+    )
     return replicas
       .filter(({ service }) => service === 'db')
       .map((each) => ({ ...each, on: hosts.find(({ id }) => id === each.host)?.name }))
   }
-  const hostOf = async (number: number) => lab.host((await members())[number - 1].on)
+  const hostOf = async (number: number) => lab.host((await members())[number - 1]!.on!)
   const inMember = async (number: number, script: string) =>
     (await hostOf(number)).docker('exec', `shop-db-${number}`, 'sh', '-c', script)
   const untilReady = (count: number) =>
@@ -122,7 +125,7 @@ describe('a service with members', { skip: noLab() }, () => {
     let isDone = false
     const restart = (async () => {
       await host.docker('restart', 'serfnode-host')
-      await eventually(async () => assert.ok((await members())[1].primary))
+      await eventually(async () => assert.ok((await members())[1]?.primary))
     })().finally(() => {
       isDone = true
     })
@@ -133,7 +136,7 @@ describe('a service with members', { skip: noLab() }, () => {
 
   test('is updated one member at a time, the primary last', async () => {
     await up(h1, shop('two'))
-    const order = (await members()).sort((a, b) => a.status.since.localeCompare(b.status.since))
+    const order = (await members()).sort((a, b) => a.status!.since.localeCompare(b.status!.since))
     assert.deepEqual(
       order.map(({ number }) => number),
       [1, 3, 2],
