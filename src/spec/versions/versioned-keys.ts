@@ -40,6 +40,7 @@ export const VERSIONED_KEYS = {
   'replace-timeout': { key: 'up --timeout', since: '1.1.0', inService: (spec) => spec.replace_timeout !== undefined },
   'missing-variables': { key: 'missing_variables', since: '1.10.0' },
   'acme-resolvers': { key: 'x-serfnode.acme_dns.resolvers', since: '1.11.0', inProject: ({ ingress }) => ingress?.acme_dns?.resolvers?.length },
+  'short-failover': { key: 'failover.after below 2m', since: '1.13.0', inService: (spec) => failsOverEarly(spec) },
 } as const satisfies Record<string, VersionedKey>
 
 export type Capability = keyof typeof VERSIONED_KEYS
@@ -53,6 +54,10 @@ export const listVersionedKeys = (): [string, VersionedKey & { since: KeyVersion
 /** An older host would run none of the project's handlers, because it does not know this event. */
 const handlesIngress = ({ handlers }: ProjectSettings): boolean =>
   handlers.some(({ events }) => events.includes('ingress-changed'))
+
+/** An older host in a minority has no kill deadline, so it could still write when the copy takes over. */
+const failsOverEarly = ({ standby }: ServiceSpec): boolean =>
+  standby?.failover !== undefined && standby.failover.after < 120_000
 
 const mountsFiles = ({ host, files }: ServiceSpec): boolean =>
   files.some(({ path }) => isCopyUseless(host, path))

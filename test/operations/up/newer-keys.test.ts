@@ -7,6 +7,7 @@ import {
 import { withCapabilityConstraints } from '../../../src/spec/versions/capabilities.ts'
 import type { VersionedKey } from '../../../src/spec/versions/versioned-keys.ts'
 import type { HostView, ReplicaView } from '../../../src/views/placement-view.ts'
+import { FAILOVER, withStandby } from '../../policies/custody/simulated-custody.ts'
 import { spec } from '../../runtime/replicas/fixtures.ts'
 import { capabilitiesOf, type HostVersion } from '../../support/host-versions.ts'
 import { firstRefusal } from './verdicts.ts'
@@ -75,6 +76,16 @@ describe('a key that is newer than the last release', () => {
     const hosts = [host('old', '1.9.4', 'gone')]
     assert.match(refuse(hosts, withDns(['10.0.0.53'])), /resolvers, but .* on old .*host rm old/s)
     assert.equal(refuse(hosts, withDns()), '')
+  })
+
+  test('is a failover that comes sooner than an older host may have stopped', () => {
+    const failingOver = (after: number) => ({
+      web: withStandby({ failover: { ...FAILOVER, after } }),
+    })
+    const hosts = [host('old', '1.9.4')]
+    assert.match(refuse(hosts, failingOver(119_000)), /failover.after below 2m, but .* on old/)
+    assert.equal(refuse(hosts, failingOver(120_000)), '')
+    assert.equal(refuse([], failingOver(30_000)), '')
   })
 })
 

@@ -125,6 +125,18 @@ describe('a service with failover that takes an hour to stop', () => {
       assert.ok(sim.time.now - endedAt >= KILL_MARGIN_MS - 2_000)
     })
 
+  for (const seconds of [12, 20, 24, 36, 38, 40, 44])
+    test(`never serves beside its copy if a partition of ${seconds} s comes twice`, async () => {
+      const sim = await deploy(FENCE_AFTER_MS)
+      for (const _partition of [1, 2]) {
+        const end = sim.inject('partition', 'h1')
+        await sim.run(seconds * 1_000)
+        end()
+        await sim.run(5_000)
+      }
+      await sim.until(() => sim.where('db').length === 1)
+    })
+
   test('ends in time if its agent restarts shortly before the deadline', async () => {
     const sim = await deploy(FENCE_AFTER_MS)
     sim.inject('partition', 'h1')

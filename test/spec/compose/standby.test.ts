@@ -45,6 +45,11 @@ describe('the standby of a volume', () => {
     })
   })
 
+  test('may fail over after 30 s', async () => {
+    const { standby } = await convert('{every: 1m, failover: {max_loss: 5m, after: 30s}}')
+    assert.equal(standby?.failover?.after, 30_000)
+  })
+
   test('does not apply to a service without the volume', async () => {
     assert.equal((await convert('1m', {}, 'web')).standby, undefined)
   })
@@ -65,9 +70,8 @@ describe('the standby of a volume', () => {
     ['{every: 1m, max_pause: 11m}', 5, 'from 1s'],
     ['{every: 1m, failover: {after: 5m}}', 5, 'max_loss'],
     ['{every: 1m, failover: {max_loss: 1m}}', 5, 'max_loss must be longer'],
-    ['{every: 1m, failover: {max_loss: 5m, after: 119s}}', 5, 'from 2m'],
     // The deadline of a host in a minority leaves no grace period with less.
-    [`{every: 1m, failover: {max_loss: 5m, after: ${FENCE_AFTER_MS - 1}ms}}`, 5, 'from '],
+    [`{every: 1m, failover: {max_loss: 5m, after: ${FENCE_AFTER_MS - 1}ms}}`, 5, 'from 30s'],
     ['{every: 1m, hook: {service: web, before: x}}', 2, 'no service with that volume'],
     ['1m', 2, 'mode: global', { keys: 'deploy: {mode: global}' }],
     ['1m', 2, 'serfnode volume convert /', { mount: '"./files:/files"' }],

@@ -24,9 +24,9 @@ const fields = struct<ComposeStandby>(
       { service: text, before: command, after: command },
       { required: ['service', 'before'] },
     ),
-    // A reboot must not cost data.
+    // With less, the kill deadline of a host in a minority would leave no time for a clean stop.
     failover: struct<Required<ComposeStandby>['failover']>(
-      { max_loss: period, after: durationBetween('2m', '744h') },
+      { max_loss: period, after: durationBetween('30s', '744h') },
       { required: ['max_loss'] },
     ),
   },

@@ -66,7 +66,8 @@ volumes:
       },
       'failover.after': {
         default: '`5m`',
-        meaning: "How long more than half of all hosts must have been without the service's host.",
+        meaning:
+          "How long more than half of all hosts must have been without the service's host. A reboot that takes longer loses the writes since the last copy.",
       },
     },
     notes: [
