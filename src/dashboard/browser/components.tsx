@@ -99,9 +99,10 @@ export const TimeAgo = ({ time }: { time: string }) => {
 
 /** Returns the first entries of a list, and a button that shows more. */
 export const useShowMore = <T,>(entries: readonly T[], initialLimit: number, step = 100) => {
-  const [limit, setLimit] = useState(initialLimit)
+  const [added, setAdded] = useState(0)
+  const limit = initialLimit + added
   const button = entries.length > limit && (
-    <button type="button" class="more" onClick={() => setLimit(limit + step)}>
+    <button type="button" class="more" onClick={() => setAdded(added + step)}>
       Show more ({entries.length - limit})
     </button>
   )

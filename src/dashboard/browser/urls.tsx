@@ -1,3 +1,4 @@
+import { isProblem } from '../../history/timeline.ts'
 import type { DashboardUrl } from '../protocol.ts'
 import { Section, StatusIcon, useShowMore } from './components.tsx'
 
@@ -16,19 +17,26 @@ const Url = ({ url, isLink, level }: DashboardUrl) => (
   </>
 )
 
-export const CardUrls = ({ urls }: { urls: readonly DashboardUrl[] }) => (
-  <ul class="parts" aria-label="URLs">
-    {urls.slice(0, MAX_ON_CARD).map((each) => (
-      <li key={each.url} title={each.details}>
-        <Url {...each} />
-      </li>
-    ))}
-    {urls.length > MAX_ON_CARD && <li class="quiet">and {urls.length - MAX_ON_CARD} more</li>}
-  </ul>
-)
+/** Those with a problem come first, and none of them is left out. */
+const countShown = (urls: readonly DashboardUrl[], usual: number): number =>
+  Math.max(usual, urls.filter(isProblem).length)
+
+export const CardUrls = ({ urls }: { urls: readonly DashboardUrl[] }) => {
+  const shown = countShown(urls, MAX_ON_CARD)
+  return (
+    <ul class="parts" aria-label="URLs">
+      {urls.slice(0, shown).map((each) => (
+        <li key={each.url} title={each.details}>
+          <Url {...each} />
+        </li>
+      ))}
+      {urls.length > shown && <li class="quiet">and {urls.length - shown} more</li>}
+    </ul>
+  )
+}
 
 export const Urls = ({ urls }: { urls: readonly DashboardUrl[] }) => {
-  const [visible, moreButton] = useShowMore(urls, 10, 500)
+  const [visible, moreButton] = useShowMore(urls, countShown(urls, 10), 500)
   return (
     <Section title="URLs">
       <ul class="parts">

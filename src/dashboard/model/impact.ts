@@ -2,6 +2,7 @@ import { isProblem, type StatusLevel } from '../../history/timeline.ts'
 import { joinWords } from '../../views/diagnosis/problem.ts'
 import type { DashboardItem } from '../protocol.ts'
 import { groupBy } from './item-status.ts'
+import { withUrlProblem } from './urls.ts'
 
 /** Returns a function that finds the services and roles that contain an item or depend on those, transitively. */
 export const createImpactFinder = (items: ReadonlyMap<string, DashboardItem>) => {
@@ -40,6 +41,15 @@ export const markDependents = (items: Map<string, DashboardItem>): void => {
     items.set(id, { ...item, level: 'warn', state, lacksDependency: true })
   }
   const outages = [...items.values()].filter((item) => item.names && isOut(item))
-  for (const [id, causes] of groupBy(outages, ({ affects = [] }) => affects))
-    mark(id, joinWords(causes.map(({ name }) => name)))
+  for (const [id, causes] of groupBy(outages, ({ affects = [] }) => affects)) {
+    const needed = joinWords(causes.map(({ name }) => name))
+    mark(id, needed)
+    // Only a health check tells whether a site answers without what it needs.
+    const item = items.get(id)
+    if (item?.urls)
+      items.set(id, {
+        ...item,
+        urls: withUrlProblem(item.urls, 'warn', `may fail without ${needed}`),
+      })
+  }
 }

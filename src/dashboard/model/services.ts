@@ -169,7 +169,7 @@ const serviceItem = (
     ...serviceStatus({ service, replicas, parts, job }, context),
     restarts,
     standby: hosts && findStandby(hosts, name),
-    urls: listServiceUrls(hosts?.ingress, service),
+    urls: listServiceUrls(hosts?.ingress, service, replicas),
     autoscaler: hosts?.autoscalers?.find(isOwn),
     parts: parts.map(({ id }) => id),
     needs: service.needs.map((dependency) => `service/${project}/${dependency}`),
