@@ -86,6 +86,8 @@ export type DashboardProblem = Pick<
   title: string
   /** The id of the item that it is about. */
   item?: string | undefined
+  /** Whether standby copies take over by themselves. `at` completes the sentence. */
+  takeovers?: readonly { text: string; at?: string | undefined }[] | undefined
   /** The reasons of its symptoms, each after the name of its subject. */
   symptoms?: readonly string[]
 }

@@ -74,6 +74,8 @@ export const AlertRecordSchema = v.object({
     title: v.string(),
     symptoms: v.strictTuple([]),
   }),
+  /** What it has said of each takeover by a standby copy. */
+  announced: v.optional(readonlyArray(v.string())),
   openedAt: UnixTimeSchema,
   sentAt: UnixTimeSchema,
   /** How often in a row it has come back soon after it was resolved. */

@@ -69,7 +69,8 @@ export const toCustodyView = (state: ClusterState): CustodyView => {
     const policy = findBindingPolicy(state, from, volumes)
     if (!policy || listUsers(state, volumes).length === 0) return []
     const target = state.custody.hosts.get(to ?? '')
-    const error = findError(target, id) ?? (text ? { text, steps } : undefined)
+    const [failure, failoverAt] = [findError(target, id), target?.failovers?.[id]]
+    const error = failure ?? (text ? { text, steps } : undefined)
     const obstacle = findPublishedObstacle(target, id)
     return {
       ...describe(series, from),
@@ -77,6 +78,8 @@ export const toCustodyView = (state: ClusterState): CustodyView => {
       since: toIso(at),
       max_age_ms: policy.max_age,
       failover: policy.failover !== undefined,
+      failover_at: failure || failoverAt === undefined ? undefined : toIso(failoverAt),
+      failover_failed: failure && true,
       relaxing: listCommitments(state, from, volumes).some(({ relaxing }) => relaxing) || undefined,
       obstacle: obstacle?.text,
       copy: copy && {

@@ -245,6 +245,22 @@ describe('the dashboard of a fake cluster, in a browser', () => {
     for (const step of withCommand) assert.equal(await step.locator('.loss').count(), 1)
   })
 
+  test('says first when a copy takes over, and shows each URL that fails without a tick', async () => {
+    const failover_at = new Date(Date.now() + 600_000).toISOString()
+    Object.assign(shop.hosts.custody.standbys[0]!, { failover: true, failover_at })
+    const urls = [...'abcdef'].map((name) => urlView({ name: `${name}.test`, service: 'db' }))
+    Object.assign(shop.hosts, { ingress: ingressView(['current'], [...urls, urlView()]) })
+    cluster.changed()
+    await untilRegion(
+      'Summary',
+      /hosts unreachable unless h3 returns first, the standby copy of shop\/db takes over by itself on h2 at [^(]+\(in \d+ min\) .*orders does not take over by itself: it has no failover/,
+    )
+    const lists = findRegion(page, 'Services').getByRole('list', { name: 'URLs' })
+    const counts = ['a', '.down', '.warn', '.ok'].map((each) => lists.locator(each).count())
+    assert.deepEqual(await Promise.all(counts), [7, 6, 1, 0])
+    assert.deepEqual(await findViolations(page), [])
+  })
+
   test('says in words that a CPU is full', async () => {
     machine.minutes = [{ ...minutes[0]!, cpu: 100 }]
     await untilRegion('Hosts', /h2 is up, but overloaded · \S+ CPU 100 % of 4 cores full Memory/)

@@ -14,14 +14,18 @@ import {
   listVolumes,
 } from '../../views/diagnosis/custody-notes.ts'
 import type { DiagnosedPlacement } from '../../views/diagnosis/problem.ts'
-import { withHostState } from '../../views/diagnosis/problem-title.ts'
 import type { HostView, PlacementView } from '../../views/placement-view.ts'
 import { formatUtc } from '../../views/text/format.ts'
 import { hostState, listOverloads, type Machines } from '../../views/text/machines.ts'
 import { releaseId } from '../../views/text/release-id.ts'
 import { renderJobs } from './job-table.ts'
 import { formatImage, stateStyle } from './node-table.ts'
-import { formatProblemLine, formatRemovalAdvice } from './problems.ts'
+import {
+  formatProblem,
+  formatProblemSteps,
+  formatRemovalAdvice,
+  hasCopyAtHand,
+} from './problems.ts'
 import { type ReplicaRow, toReplicaRow } from './replica-rows.ts'
 import { type Column, renderTable } from './table.ts'
 import { renderUrls } from './url-table.ts'
@@ -133,7 +137,7 @@ const listCustodyNotes = (placement: PlacementView, nowMs: number, prefix: strin
   ]
 }
 
-/** The hosts, the replicas, URLs, scheduled jobs, copies of volumes, recent notices, and what is wrong. */
+/** The hosts, the replicas, URLs, scheduled jobs, copies of volumes, recent notices, and what is wrong. An outage that a copy may end comes first. */
 export const renderPlacement = (
   placement: DiagnosedPlacement,
   machines: Machines,
@@ -148,6 +152,10 @@ export const renderPlacement = (
     )
     .map((replica) => toReplicaRow(replica, machines, nowMs, prefix))
   return [
+    problems
+      .filter(hasCopyAtHand)
+      .map((each) => formatProblem(each, screen, nowMs) + formatProblemSteps(each, prefix))
+      .join(''),
     renderHosts(machines, screen),
     rows.length > 0 && renderTable(replicaColumns(nowMs), rows, screen),
     ingress && renderUrls(ingress, screen, prefix),
@@ -157,9 +165,10 @@ export const renderPlacement = (
       .join(''),
     notices.map(({ time, text }) => `${formatUtc(time)}  ${printable(text)}\n`).join(''),
     problems
+      .filter((each) => !hasCopyAtHand(each))
       .map(
-        (problem) =>
-          `${formatProblemLine({ ...problem, title: withHostState(problem.title) }, screen)}\n${formatRemovalAdvice(problem, placement.hosts, prefix)}`,
+        (each) =>
+          formatProblem(each, screen, nowMs) + formatRemovalAdvice(each, placement.hosts, prefix),
       )
       .join(''),
   ]

@@ -65,9 +65,9 @@ export const summarize = ({
   )
 }
 
-/** The next steps, then the reason for an item's state, its start and its impact. */
+/** Whether a copy takes over, the next steps, then the reason for an item's state, its start and its impact. */
 export const StatusDetails = ({
-  item: { reason, since, affects, steps, symptoms = [], lacksDependency },
+  item: { reason, since, affects, steps, takeovers = [], symptoms = [], lacksDependency },
   items,
 }: {
   item: Omit<DashboardProblem, 'title'> & Pick<DashboardItem, 'lacksDependency'>
@@ -77,6 +77,13 @@ export const StatusDetails = ({
   const [reasons, moreReasons] = useShowMore(reason ? [reason, ...symptoms] : symptoms, 3)
   return (
     <div class="status">
+      {takeovers.map(({ text, at }) => (
+        <p key={text} class="takeover">
+          {text}
+          {at && ' at '}
+          {at && <TimeAgo time={at} />}
+        </p>
+      ))}
       <Steps steps={steps} />
       <dl>
         {reasons.length > 0 && (

@@ -87,6 +87,7 @@ const fromDiagnosis = (problem: ClusterProblem, items: Items): DashboardProblem 
     item: item?.id,
     title,
     level: hasLostRole ? 'down' : faultLevel(problem),
+    takeovers: problem.takeovers?.map(({ text, at }) => ({ text: toPlainText(text), at })),
     reason: detail,
     since: subjects.find(({ since }) => since)?.since,
     steps: status?.steps ?? steps,

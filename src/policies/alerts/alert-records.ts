@@ -21,10 +21,12 @@ export const readAlertRecords = (table: Table, receiverId: string): Map<string, 
   )
 
 export const recordSent = (table: Table, receiverId: string, message: AlertRecord): void => {
-  const { id } = message.problem
+  // The all-clear repeats the problem, but must announce no takeover.
+  const { takeovers: _, ...problem } = message.problem
+  const { id } = problem
   updateRecord(table, alertCodec, `${receiverId}${toReceiverSuffix(id)}/${id}`, {
     ...message,
-    problem: { ...message.problem, symptoms: [] },
+    problem: { ...problem, symptoms: [] },
   })
 }
 

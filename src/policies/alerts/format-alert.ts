@@ -4,7 +4,8 @@ import { stripVTControlCharacters } from 'node:util'
 import { listStepLines } from '../../lib/steps.ts'
 import type { AlertReceiver } from '../../spec/service/alert-receivers.ts'
 import type { AlertFormat } from '../../spec/service/policies.ts'
-import type { Fault } from '../../views/diagnosis/problem.ts'
+import type { ClusterProblem, Fault } from '../../views/diagnosis/problem.ts'
+import { formatTakeover } from '../../views/diagnosis/takeover-faults.ts'
 import type { AlertRecord } from './alert-records.ts'
 
 export type AlertRequest = { headers: Readonly<Record<string, string>>; body: string }
@@ -17,6 +18,7 @@ type AlertPayload = AlertOrigin &
     status: AlertRecord['status'] | 'test'
     kind: string
     title: string
+    takeovers?: ClusterProblem['takeovers']
     symptoms: readonly Fault[]
     opened: string
     time: string
@@ -25,6 +27,7 @@ type AlertPayload = AlertOrigin &
 /** ntfy turns a body of more than 4,096 bytes into an attachment. */
 const MAX_LINE_LENGTH = 240
 const MAX_DETAIL_LINES = 2
+const MAX_TAKEOVER_LINES = 3
 const MAX_STEP_LINES = 4
 
 export const toAlertPayload = (
@@ -77,7 +80,12 @@ const toPlainLine = (text: string): string =>
     .join('')
 
 const toDetailLines = (payload: AlertPayload): string[] => {
-  const { status, detail, symptoms, cluster, sender } = payload
+  const { status, detail, takeovers = [], symptoms, cluster, sender, time } = payload
+  // Those that need a person are never the ones left out.
+  const forecasts = takeovers
+    .toSorted((a, b) => Number(Boolean(a.at)) - Number(Boolean(b.at)))
+    .slice(0, MAX_TAKEOVER_LINES)
+    .map((each) => formatTakeover(each, Date.parse(time)))
   const details = [
     detail,
     ...symptoms.map((each) => each.service && each.detail && `${each.summary}: ${each.detail}`),
@@ -87,7 +95,9 @@ const toDetailLines = (payload: AlertPayload): string[] => {
     (_, index, { length }) => index < MAX_STEP_LINES - 1 || index === length - 1,
   )
   const lines =
-    status === 'firing' ? [...details.filter(Boolean).slice(0, MAX_DETAIL_LINES), ...steps] : []
+    status === 'firing'
+      ? [...forecasts, ...details.filter(Boolean).slice(0, MAX_DETAIL_LINES), ...steps]
+      : []
   return [...lines, `cluster ${cluster}, sent by ${sender}`].flatMap((line) =>
     line ? toPlainLine(line) : [],
   )

@@ -11,6 +11,8 @@ type Episode = {
   earlierMs: number
   wasSymptom: boolean
   criticalSince?: number | undefined
+  /** What is expected of its takeovers, and since when. */
+  forecast?: { key: string; since: number } | undefined
   /** Those of the message that follows the record which was sent at `after`. */
   failures?: { after: number | undefined; count: number; retryAt: number } | undefined
   /** When the alert was sent whose all-clear this host has given up. */
@@ -58,6 +60,8 @@ const DELAYS_MS: Partial<Record<ProblemKind, number>> = {
   // After an update, the host of a copy needs time to fetch the new image.
   'takeover-blocked': 90_000,
 }
+/** How long a change of a takeover must last. */
+const TAKEOVER_DELAY_MS = 10_000
 export const SEND_TIMEOUT_MS = 10_000
 /** Longer than an attempt, so that a slow receiver gets no double. */
 export const TURN_MS = SEND_TIMEOUT_MS + 5_000
@@ -125,8 +129,10 @@ const trackEpisodes = (previous: AlertMemory, input: AlertInput): AlertMemory =>
       failures?.after === records.get(id)?.sentAt &&
       (!firing.has(id) || (role === 'absent') === (last.role === 'absent'))
     const isAbandoned = last.role === 'absent' && failures && failures.count >= MAX_ATTEMPTS
+    const key = `${toForecast(causes.get(id))}`
     return {
       role,
+      forecast: last.forecast?.key === key ? last.forecast : { key, since: now },
       since: role === last.role ? last.since : now,
       earlierMs: firing.has(id) ? 0 : last.earlierMs + endedMs,
       wasSymptom: role === 'symptom' || (role === 'cause' && last.wasSymptom),
@@ -140,6 +146,11 @@ const trackEpisodes = (previous: AlertMemory, input: AlertInput): AlertMemory =>
   return new Map([...ids].map((id) => [id, advance(id)]))
 }
 
+const toForecast = (problem: ClusterProblem | undefined): string[] | undefined =>
+  problem?.takeovers?.flatMap(({ services, state, at }) =>
+    services.map((key) => `${key} ${at ?? state}`),
+  )
+
 const findNextMessage = (
   id: string,
   episode: Episode,
@@ -148,13 +159,15 @@ const findNextMessage = (
   const { clock: sentAt } = input
   const [problem, last] = [input.problems.find((each) => each.id === id), input.records.get(id)]
   if (problem && input.isPlanned?.(problem)) return undefined
+  const announced = toForecast(problem)
+  const news = { sentAt, ...(announced && { announced }) }
   if (last?.status !== 'firing' || (problem && episode.abandonedAlert === last.sentAt)) {
     const relapses =
       last && sentAt - last.sentAt < 10 * quietPeriodMs(last, input) ? last.relapses + 1 : 0
     return (
       problem && {
         at: episode.since - episode.earlierMs + delayMs(problem, episode),
-        message: { status: 'firing', problem, openedAt: sentAt, sentAt, relapses },
+        message: { status: 'firing', problem, openedAt: sentAt, relapses, ...news },
       }
     )
   }
@@ -163,10 +176,13 @@ const findNextMessage = (
       at: episode.since + quietPeriodMs(last, input),
       message: { ...last, status: 'resolved', sentAt },
     }
-  // A warning that has become an outage is the only reason for a further message.
-  if (!problem || episode.criticalSince === undefined || last.problem.severity === 'critical')
-    return undefined
-  return { at: episode.criticalSince + DEFAULT_DELAY_MS, message: { ...last, problem, sentAt } }
+  // A further message needs a warning that has become an outage, or a change of a takeover.
+  if (!problem || episode.criticalSince === undefined) return undefined
+  const message = { ...last, problem, ...news }
+  if (announced?.some((each) => !last.announced?.includes(each)))
+    return { at: (episode.forecast?.since ?? 0) + TAKEOVER_DELAY_MS, message }
+  if (last.problem.severity === 'critical') return undefined
+  return { at: episode.criticalSince + DEFAULT_DELAY_MS, message }
 }
 
 /** A symptom gets time to follow its cause. A crash loop takes 30 s to count as over. */

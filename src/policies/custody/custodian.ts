@@ -25,7 +25,7 @@ import {
 import { commitMove, updateMove } from './move.ts'
 import { planOwedHooks } from './owed-hooks.ts'
 import { listObsoleteProtections, planCommitments } from './plan-commitments.ts'
-import { type Absence, findFailoverTime, trackAbsences } from './plan-failover.ts'
+import { type Absence, planFailovers, trackAbsences } from './plan-failover.ts'
 import { planSeries } from './plan-standby.ts'
 import { commitPromotion, promote } from './promotion.ts'
 import { offerCopy } from './standby.ts'
@@ -63,6 +63,10 @@ export const createCustodian = (options: CustodyOptions) => {
     ]
     const keepOpen = <Value>(byId: Record<string, Value> = {}) =>
       Object.fromEntries(Object.entries(byId).filter(([id]) => open.some((each) => each.id === id)))
+    const blocked = listObstacles(view, absences, table.now())
+    const failovers = planFailovers(view, absences, blocked.obstacles).map(
+      ({ series, at }) => [series.id, at] as const,
+    )
     context.edit((own) => ({
       isCutOff,
       cutOffs: own.cutOffs + Number(isCutOff && !own.isCutOff),
@@ -75,7 +79,8 @@ export const createCustodian = (options: CustodyOptions) => {
         }),
       ),
       standbys: planSeries(view, own.standbys, { newId: context.newId, clock: table.now() }),
-      ...listObstacles(view, absences, table.now()),
+      ...blocked,
+      failovers: failovers.length > 0 ? Object.fromEntries(failovers) : undefined,
       stopped: own.stopped.filter(tasks.isBusy),
       errors: keepOpen(own.errors),
       errorSteps: keepOpen(own.errorSteps),
@@ -96,10 +101,8 @@ export const createCustodian = (options: CustodyOptions) => {
   }
 
   const offerFailovers = (view: ClusterView): number[] =>
-    listCurrentSeries(view.state).map((series) => {
-      const at = findFailoverTime(view, series, absences.get(series.from)) ?? NEVER
-      if (at > now()) return at
-      if (context.own().obstacles?.[series.id]) return NEVER
+    planFailovers(view, absences, context.own().obstacles).map(({ series, dueAt }) => {
+      if (dueAt > now()) return dueAt
       const run = (signal: AbortSignal) =>
         promote(context, view, { id: series.id, isFailover: true }, signal)
       return tasks.offer(

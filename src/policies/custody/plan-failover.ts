@@ -4,7 +4,8 @@ import type { Advice } from '../../lib/steps.ts'
 import { findActivity } from '../../scheduler/custody/activity.ts'
 import { findMainService, findStandbyPolicy, listUsers } from '../../scheduler/custody/data-unit.ts'
 import { listCommitments } from '../../scheduler/custody/protection.ts'
-import type { HostedSeries } from '../../scheduler/custody/standby-series.ts'
+import type { HostCustody } from '../../scheduler/custody/records.ts'
+import { type HostedSeries, listCurrentSeries } from '../../scheduler/custody/standby-series.ts'
 import { toPromoteStep } from '../../scheduler/custody/volume-steps.ts'
 import { recordsProtection } from '../../scheduler/legacy/custody/spec-protection.ts'
 import { isDown, quorumMargin } from '../../scheduler/liveness.ts'
@@ -17,7 +18,9 @@ export type Absence = {
   /** When it was first missed, in Unix ms. */
   lostAt: number
   /** Since when a majority has been without it, on the monotonic clock. */
-  outvotedSince: number | undefined
+  outvotedSince?: number
+  /** The same moment in Unix ms, so that the time which is published does not drift. */
+  outvotedAt?: number
 }
 
 /** A host may go on serving without its node, or while this one is cut off, so neither counts as its loss. */
@@ -30,14 +33,14 @@ export const trackAbsences = (
     [...(quorumMargin(liveness) > 0 ? liveness : [])]
       .filter(([, state]) => state !== 'up' && state !== 'unattended')
       .map(([id, state]) => {
-        const { lostAt = clock, outvotedSince = now } = previous.get(id) ?? {}
+        const { lostAt = clock, outvotedSince = now, outvotedAt = clock } = previous.get(id) ?? {}
         const isOutvoted = state === 'down' || state === 'fenced'
-        return [id, { lostAt, outvotedSince: isOutvoted ? outvotedSince : undefined }]
+        return [id, { lostAt, ...(isOutvoted && { outvotedSince, outvotedAt }) }]
       }),
   )
 
-/** When the copy is to be promoted, on the monotonic clock. A majority without one host means three hosts or more. */
-export const findFailoverTime = (
+/** How long after its source was outvoted the copy is promoted. A majority without one host means three hosts or more. */
+const findFailoverDelay = (
   view: ClusterView,
   series: HostedSeries,
   absence: Absence | undefined,
@@ -48,8 +51,22 @@ export const findFailoverTime = (
   if (!failover || findFailoverObstacle(view, series, absence.lostAt)) return undefined
   // The lost host ends the service by the delay that it knows, and may have missed a shorter one.
   const known = listCommitments(view.state, from, volumes).map(({ standby }) => standby.failover)
-  return absence.outvotedSince + Math.max(failover.after, ...known.map((each) => each?.after ?? 0))
+  return Math.max(failover.after, ...known.map((each) => each?.after ?? 0))
 }
+
+/** The promotions that this host is going to make. `dueAt` is on the monotonic clock, and `at` in Unix ms. */
+export const planFailovers = (
+  view: ClusterView,
+  absences: ReadonlyMap<string, Absence>,
+  obstacles: HostCustody['obstacles'],
+) =>
+  listCurrentSeries(view.state).flatMap((series) => {
+    const absence = absences.get(series.from)
+    const delayMs = findFailoverDelay(view, series, absence)
+    if (delayMs === undefined || obstacles?.[series.id]) return []
+    const { outvotedSince = 0, outvotedAt = 0 } = absence ?? {}
+    return { series, dueAt: outvotedSince + delayMs, at: outvotedAt + delayMs }
+  })
 
 /** Why the copy would not take over by itself, if its source was lost at `lostAt`, in Unix ms. */
 export const findFailoverObstacle = (
@@ -81,7 +98,8 @@ export const findFailoverObstacle = (
 }
 
 /** The services must have run when their host was lost, and it must have agreed to stop them in a minority. */
-const findExemption = (view: ClusterView, { from, copy, volumes }: HostedSeries) => {
+const findExemption = (view: ClusterView, { from, copy, volumes, isEnded }: HostedSeries) => {
+  if (isEnded) return 'the volume was lost or restored after this copy'
   const { isStopped, lastStopAt } = findActivity(view, from, volumes)
   if (isStopped || lastStopAt > (copy?.takenAt ?? 0))
     return 'a service that was stopped does not fail over'

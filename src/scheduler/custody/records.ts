@@ -203,6 +203,8 @@ export const HostCustodySchema = v.object({
   /** By series: why its copy on this host would not take over from a lost host. */
   obstacles: v.optional(dictionary(v.string())),
   obstacleSteps: v.optional(dictionary(StoredStepsSchema)),
+  /** By series: when this host promotes its copy, unless the data's host returns. */
+  failovers: v.optional(dictionary(UnixTimeSchema)),
   /** By series that has ended: when its copy on this host was taken, or 0 if it is incomplete. */
   outdated: v.optional(dictionary(UnixTimeSchema)),
 })

@@ -17,7 +17,7 @@ import {
 } from './problem.ts'
 import { toProblemTitle } from './problem-title.ts'
 import { findServiceFaults } from './service-faults.ts'
-import { findBlockedTakeovers, findPromotions } from './takeover-faults.ts'
+import { findBlockedTakeovers, findPromotions, listTakeovers } from './takeover-faults.ts'
 
 /** Critical problems come first. */
 export const diagnoseCluster = (input: DiagnosisInput): ClusterProblem[] => {
@@ -56,16 +56,15 @@ const traceCause = (fault: LinkedFault, byId: ReadonlyMap<string, LinkedFault>) 
   return { root: fault, depth: 0 }
 }
 
-/** A minority gets no such advice: the service probably runs on the other side. */
+/** A minority gets no advice to promote: the service probably runs on the other side. */
 const withPromotions = (problem: ClusterProblem, { placement }: DiagnosisInput): ClusterProblem => {
-  const outages =
-    problem.kind === 'partition'
-      ? []
-      : [problem, ...problem.symptoms].filter(({ kind }) => kind === 'service-down')
-  const promotions = outages.flatMap(
-    ({ project, service }) => advisePromotion(placement, `${project}/${service}`) ?? [],
+  const isMinority = problem.kind === 'partition'
+  const down = [problem, ...problem.symptoms].flatMap(({ kind, project, service }) =>
+    kind === 'service-down' ? `${project}/${service}` : [],
   )
-  return withLastSteps(problem, promotions)
+  const takeovers = listTakeovers(placement, down, isMinority)
+  const promotions = isMinority ? [] : down.flatMap((key) => advisePromotion(placement, key) ?? [])
+  return withLastSteps({ ...(takeovers.length > 0 && { takeovers }), ...problem }, promotions)
 }
 
 /** Of the steps that have the same command, the last one stays, since it says most. */

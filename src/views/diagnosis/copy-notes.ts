@@ -53,6 +53,9 @@ export const listComingFailovers = (
       !findTakeoverObstacle(standby, placement),
   )
 
+export const isPromoteStep = ({ command }: NextStep): boolean =>
+  command?.split(' ')[1] === 'promote'
+
 /** For a service that is down because its host is, or was removed. */
 export const advisePromotion = (
   placement: PlacementView,
@@ -62,11 +65,12 @@ export const advisePromotion = (
   const { id: copyId, from, to, taken, final } = findNewestCopy(placement, copies) ?? {}
   if (!taken || placement.hosts.some(({ id, state }) => id === from && state !== 'gone'))
     return undefined
-  const host = nameOfHost(placement, to)
+  const standby = placement.custody?.standbys.find(({ id }) => id === copyId)
+  // An obstacle that stops only a failover has this command among its steps.
+  if (standby?.obstacle && !standby.steps?.some(isPromoteStep)) return undefined
+  const how = final ? ' as it was stopped' : standby?.failover_at ? ' without waiting' : ''
   return {
-    text: listComingFailovers(placement, from).some(({ id }) => id === copyId)
-      ? `${serviceKey} starts on ${host} by itself unless ${nameOfHost(placement, from)} returns in time; to do that now`
-      : `to start ${serviceKey} on ${host}${final ? ' as it was stopped' : ''}`,
+    text: `to start ${serviceKey} on ${nameOfHost(placement, to)}${how}`,
     command: `serfnode promote ${serviceKey}`,
     ...(!final && { warning: `loses what was written after ${formatUtc(taken)}` }),
   }

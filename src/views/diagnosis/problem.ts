@@ -41,10 +41,14 @@ export type LinkedFault = Omit<Fault, 'advice'> & {
   remedies?: Fault['steps']
 }
 
+/** Whether a standby copy ends an outage by itself. */
+export type Takeover = NonNullable<InferReadonly<typeof ClusterProblemSchema>['takeovers']>[number]
+
 /** A cause with all its symptoms. Its severity is the highest of them. */
 export type ClusterProblem = Fault & {
   /** `h1 is lost, so shop/db is down`. */
   title: string
+  takeovers?: readonly Takeover[] | undefined
   symptoms: readonly Fault[]
 }
 

@@ -1,7 +1,8 @@
-// A copy that would not take over, and what a promotion has left behind.
+// Whether and when a copy takes over, and what a promotion has left behind.
 
 import { splitServiceKey } from '../../lib/replica-key.ts'
-import type { HandoverView } from '../custody-view.ts'
+import { formatAge } from '../../spec/units.ts'
+import type { HandoverView, StandbyView } from '../custody-view.ts'
 import type { PlacementView } from '../placement-view.ts'
 import { formatUtc } from '../text/format.ts'
 import {
@@ -12,7 +13,13 @@ import {
   listVolumes,
   nameOfHost,
 } from './custody-notes.ts'
-import { type DiagnosisInput, hostFaultId, type LinkedFault } from './problem.ts'
+import {
+  type DiagnosisInput,
+  hostFaultId,
+  joinWords,
+  type LinkedFault,
+  type Takeover,
+} from './problem.ts'
 
 /** A promotion needs no repair, so only time ends it. `ps` goes on naming the old data. */
 const PROMOTION_OPEN_MS = 3_600_000
@@ -37,6 +44,67 @@ export const findBlockedTakeovers = ({ placement }: DiagnosisInput): LinkedFault
       causes: [from, to].map(hostFaultId),
     }
   })
+
+/** For services that are down. A minority cannot tell what a copy on the other side does. */
+export const listTakeovers = (
+  placement: PlacementView,
+  serviceKeys: readonly string[],
+  isMinority: boolean,
+): Takeover[] => {
+  const isGone = (id?: string): boolean =>
+    placement.hosts.some((host) => host.id === id && host.state === 'gone')
+  // While a copy changes its host there are two series, and the one that gets further counts.
+  const rank = ({ failover_at, copy }: StandbyView): number => (failover_at ? 2 : copy ? 1 : 0)
+  const standbys = (placement.custody?.standbys ?? [])
+    .filter(({ from, to }) => isGone(from) && !(isMinority && isGone(to)))
+    .filter(({ services }) => services.some((key) => serviceKeys.includes(key)))
+    .sort((a, b) => rank(a) - rank(b))
+  const best = new Map(standbys.map((each) => [`${each.from} ${each.services}`, each]))
+  // Copies with the same fate share one sentence.
+  const groups = new Map<string, StandbyView>()
+  for (const each of [...best.values()].sort((a, b) => rank(b) - rank(a))) {
+    const key = JSON.stringify([each.to, foresee({ ...each, services: [] }, placement)])
+    groups.set(key, { ...each, services: [...(groups.get(key)?.services ?? []), ...each.services] })
+  }
+  return [...groups.values()].map((each) => ({
+    services: each.services,
+    host: each.to,
+    ...foresee(each, placement),
+  }))
+}
+
+/** Only the copy's host knows a time, from the plan by which it promotes. */
+const foresee = (
+  standby: StandbyView,
+  placement: PlacementView,
+): Pick<Takeover, 'state' | 'at' | 'text'> => {
+  const { failover_at: at, services } = standby
+  const [from, to] = [standby.from, standby.to].map((id) => nameOfHost(placement, id))
+  const copy = `the standby copy of ${joinWords(services)}`
+  const reason = explainNoFailover(standby, placement)
+  if (reason) return { state: 'blocked', text: `${copy} does not take over by itself: ${reason}` }
+  if (!at) return { state: 'unconfirmed', text: `${to} has not said whether ${copy} takes over` }
+  const text = `unless ${from} returns first, ${copy} takes over by itself on ${to}`
+  return { state: 'scheduled', at, text }
+}
+
+const explainNoFailover = (standby: StandbyView, placement: PlacementView): string | undefined => {
+  if (!standby.copy) return 'no copy is complete'
+  // `standby.failover` stays until the lost host has heard of an `up` that removed it.
+  const wanted = placement.custody?.protections?.find(({ volume }) =>
+    standby.volumes.includes(volume),
+  )
+  if (!standby.failover || (wanted && !wanted.failover)) return 'it has no failover'
+  const failure = standby.failover_failed ? `${standby.error}; its host keeps trying` : undefined
+  return findTakeoverObstacle(standby, placement) ?? failure
+}
+
+/** `clock` is in Unix ms. */
+export const formatTakeover = ({ text, at }: Takeover, clock: number): string => {
+  if (!at) return text
+  const leftMs = Date.parse(at) - clock
+  return `${text} at ${formatUtc(at)} (${leftMs > 0 ? `in ${formatAge(leftMs)}` : 'now'})`
+}
 
 export const findPromotions = ({ placement, clock }: DiagnosisInput): LinkedFault[] =>
   (placement.custody?.handovers ?? []).flatMap((handover) => {

@@ -51,6 +51,10 @@ export const CustodySchema = v.strictObject({
       since: TimestampSchema,
       max_age_ms: v.number(),
       failover: v.boolean(),
+      failover_at: v.optional(
+        described(TimestampSchema, 'While `from` is lost: when `to` promotes the copy.'),
+      ),
+      failover_failed: v.optional(described(v.boolean(), '`error` is that of the promotion.')),
       obstacle: v.optional(describedString('Why the copy would not take over from a lost host.')),
       relaxing: v.optional(
         described(

@@ -1,6 +1,6 @@
 // A problem, as the HTTP API and webhooks show it.
 import * as v from 'valibot'
-import { described, describedString } from '../../lib/described-schemas.ts'
+import { described, describedString, TimestampSchema } from '../../lib/described-schemas.ts'
 
 const StepSchema = v.strictObject({
   text: describedString('What to do, or what `command` is for.'),
@@ -30,8 +30,22 @@ const faultEntries = {
   service: v.optional(v.string()),
 }
 
+const TakeoverSchema = v.strictObject({
+  services: v.array(describedString('`PROJECT/NAME`')),
+  host: v.optional(describedString('The id of the host for the copy.')),
+  state: described(
+    v.picklist(['scheduled', 'blocked', 'unconfirmed']),
+    '`blocked`: it does not happen as things are. `unconfirmed`: that host has not said yet.',
+  ),
+  at: v.optional(described(TimestampSchema, 'When it takes over, if it is `scheduled`.')),
+  text: describedString('All of this but `at` in a sentence, with the reason.'),
+})
+
 export const ClusterProblemSchema = v.strictObject({
   ...faultEntries,
   title: describedString('The cause with its symptoms: `h1 is lost, so shop/db is down`.'),
+  takeovers: v.optional(
+    described(v.array(TakeoverSchema), 'Whether standby copies end the outage by themselves.'),
+  ),
   symptoms: v.array(v.strictObject(faultEntries)),
 })

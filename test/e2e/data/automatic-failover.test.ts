@@ -4,7 +4,12 @@ import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { DATABASES } from '../../support/databases.ts'
 import { eventually, untilEqual, untilMatch } from '../../support/eventually.ts'
-import { bash, type DatabaseApp, openDatabaseApp } from '../../support/lab/database-app.ts'
+import {
+  bash,
+  type DatabaseApp,
+  openDatabaseApp,
+  readPlacement,
+} from '../../support/lab/database-app.ts'
 import { pruneHost } from '../../support/lab/prune.ts'
 import { noLab } from '../../support/lab/requirements.ts'
 import { run } from '../../support/lab/shop.ts'
@@ -22,6 +27,9 @@ const services = {
   paused: SINGLETON,
   restarting: SINGLETON,
 }
+
+const ANNOUNCEMENT =
+  /^critical: h1 is unreachable.*\n {2}unless h1 returns first, the standby copy of .*shop\/pg.* takes over by itself on h3 at (\S+Z)/
 
 describe('automatic failover on three hosts', { skip: noLab() }, () => {
   let app: DatabaseApp
@@ -43,11 +51,11 @@ describe('automatic failover on three hosts', { skip: noLab() }, () => {
       { within: 300_000 },
     )
 
-  test('the host in a minority ends its services in time even if they resist or failover is removed there, the copy takes over after two minutes, and the old data is kept, all in spite of prunes', async () => {
+  test('the host in a minority ends its services in time even if they resist or failover is removed there, the copy takes over after 30 s as ps has said, and the old data is kept, all in spite of prunes', async () => {
     const [h1, h3] = [app.lab.host('h1'), app.lab.host('h3')]
     await app.deploy(h1, {
       services,
-      standby: { every: '20s', host: 'h3', failover: { max_loss: '5m', after: '2m' } },
+      standby: { every: '20s', host: 'h3', failover: { max_loss: '5m', after: '30s' } },
     })
     const { copy } = await app.untilCopied(h3, 'shop_pg')
     // This image takes minutes to fetch again. The story of images prunes a small one.
@@ -57,22 +65,25 @@ describe('automatic failover on three hosts', { skip: noLab() }, () => {
     await h1.exec(['sh', '-c', 'timeout 3 docker restart shop-restarting-1 || true'])
     const cutAt = Date.now()
     await app.lab.split(['h1'], ['h2', 'h3'])
-    await untilEqual(() => app.where('pg'), [])
-    const stoppedAt = Date.now()
-    for (const service of ['hooked', 'paused', 'restarting'])
-      assert.doesNotMatch(`${await untilTakenOver(service)}`, /h1/, service)
-    // A failover comes later, so this one has more of its grace period.
-    assert.deepEqual(await app.where('stubborn'), ['h1'])
+    const [stoppedAt, announcement, ...places] = await Promise.all([
+      untilEqual(() => app.where('pg'), []).then(Date.now),
+      untilMatch(() => run(app.lab.host('h2'), 'ps'), ANNOUNCEMENT),
+      ...['stubborn', 'hooked', 'paused', 'restarting'].map(untilTakenOver),
+    ])
+    assert.doesNotMatch(`${places}`, /h1/)
+    await untilEqual(() => app.where('pg'), ['h3'])
+    await app.untilWritten('pg')
+    const [, announced = ''] = ANNOUNCEMENT.exec(announcement) ?? []
+    const { custody } = await readPlacement(h3)
+    const promotedAt = Date.parse(custody?.handovers[0]?.time ?? '')
+    assert.ok(Date.parse(announced) > cutAt + 30_000 && promotedAt >= Date.parse(announced))
+    assert.match(announcement, /without waiting .*: serfnode promote shop\/pg$/m)
     await assert.rejects(
       app.deploy(h1, { services, standby: { every: '20s', host: 'h3' } }),
       /without failover; before: .*may take over with its standby copy.*volume accept shop_pg/s,
     )
     await pruneHost(h1, { images: false })
     await h1.docker('volume', 'inspect', 'shop_pg')
-    assert.deepEqual(await untilTakenOver('stubborn'), ['h3'])
-    await untilEqual(() => app.where('pg'), ['h3'])
-    assert.ok(Date.now() - cutAt > 120_000)
-    await app.untilWritten('pg')
     await app.assertServes(h3, 'pg', Date.parse(copy.taken))
 
     await app.lab.heal()

@@ -15,9 +15,9 @@ const loseDatabase = async (policy: Parameters<typeof withStandby>[0], ...others
 }
 
 describe("the advice after the loss of a database's host", () => {
-  test('says that a failover is coming, and that waiting may then lose writes', async (t) => {
+  test('says that waiting for a failover may then lose writes', async (t) => {
     const { sim, advice } = await loseDatabase({ failover: FAILOVER })
-    assert.match(advice, /^shop\/db starts on h2 by itself unless h1 returns/)
+    assert.equal(advice, 'to start shop/db on h2 without waiting')
     const plan = await (await commandsOn(t, sim, 'h2')).succeed('host rm h1 --dry-run')
     assert.match(plan, /loses nothing if it is back before the failover/)
   })
@@ -29,9 +29,9 @@ describe("the advice after the loss of a database's host", () => {
     assert.match(plan, /that loses nothing$/m)
   })
 
-  test('promises none without a majority', async () => {
+  test('offers no promotion that would be refused, as in a minority', async () => {
     const { advice } = await loseDatabase({ failover: FAILOVER }, 'h3')
-    assert.equal(advice, 'to start shop/db on h2')
+    assert.equal(advice, '')
   })
 
   test('leads to no deletion while the only copy of the last writes is on that host', async (t) => {

@@ -6,6 +6,7 @@ import { runCli } from '../../../src/cli/run-cli.ts'
 import { NodeError } from '../../../src/connect/api/node-error.ts'
 import { createScreen } from '../../../src/lib/terminal/screen.ts'
 import { requirePromotable } from '../../../src/policies/custody/promotion.ts'
+import { findRisks } from '../../../src/policies/risks/find-risks.ts'
 import { updateHostSpec } from '../../../src/scheduler/host-spec.ts'
 import { simulate } from '../../../src/scheduler/simulate.ts'
 import { toPlacementView } from '../../../src/views/placement-view.ts'
@@ -13,11 +14,13 @@ import { toServiceViews } from '../../../src/views/service-view.ts'
 import { createStockedHost } from '../../cli/stocked-host.ts'
 import { fakeBridge } from '../../connect/fake-bridge.ts'
 import type { CustodySimulation } from '../../policies/custody/simulated-custody.ts'
+import { diagnoseView } from '../../policies/simulated-policies.ts'
 
 export const commandsOn = async (t: TestContext, sim: CustodySimulation, id: string) => {
   const host = createStockedHost(t)
   await host.startNode()
   const view = () => sim.host(id).view!
+  const clock = () => sim.host(id).table.now()
   // A second mock would restore the first, and not the clock.
   t.mock.reset()
   t.mock.method(performance, 'now', () => sim.time.now)
@@ -41,8 +44,10 @@ export const commandsOn = async (t: TestContext, sim: CustodySimulation, id: str
     if (query.has('watch')) await sim.run(3_000)
     if (path === '/v1/projects') return { services: toServiceViews(view(), new Map()) }
     if (path === '/v1/members') return { members: [] }
+    if (path === '/v1/risks') return { hosts: sim.hosts.length, risks: findRisks(view(), clock()) }
     return {
       index: '1',
+      problems: diagnoseView(view(), clock()),
       ...toPlacementView(simulate(view(), { drained: query.get('drained') ?? undefined }), 0),
     }
   }

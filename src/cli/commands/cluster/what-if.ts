@@ -5,13 +5,20 @@ import { formatSteps } from '../../../lib/steps.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { findMoves, printMoves } from '../../../operations/hosts/follow-moves.ts'
 import { toRiskPrefixes } from '../../../operations/hosts/report-risks.ts'
+import { type ClusterProblem, isCritical } from '../../../views/diagnosis/problem.ts'
 import { describeRisks, formatAllRisks } from '../../../views/text/describe-risks.ts'
 import { replicaHostName, replicaName } from '../../../views/text/replica-labels.ts'
 import { type CommandContext, defineCommand, jsonOption, listOption } from '../../command.ts'
+import { formatProblem } from '../../output/problems.ts'
 
 type WhatIfCommandOptions = { kill?: string[]; json?: boolean }
 
-const printRisks = async (host: HostClient, json: boolean | undefined, context: CommandContext) => {
+const printRisks = async (
+  host: HostClient,
+  outages: readonly ClusterProblem[],
+  json: boolean | undefined,
+  context: CommandContext,
+) => {
   const { out } = context
   const { hosts, risks } = await host.get('/v1/risks')
   if (json) {
@@ -19,12 +26,16 @@ const printRisks = async (host: HostClient, json: boolean | undefined, context: 
       const { reason, steps } = describeRisks([risk])
       return { ...risk, reason, steps, advice: formatSteps(steps) }
     })
-    out.line(JSON.stringify({ hosts, risks: described }, null, 2))
+    out.line(JSON.stringify({ hosts, outages, risks: described }, null, 2))
   } else if (hosts < 2)
     out.line(
       `all services stop with the only host; to add another: ${commandPrefix(context)} host add`,
     )
-  else for (const line of formatAllRisks(risks, toRiskPrefixes(context))) out.line(printable(line))
+  else {
+    const [headline, ...lines] = formatAllRisks(risks, toRiskPrefixes(context))
+    const caveat = outages.length > 0 ? 'apart from what is down now, ' : ''
+    for (const line of [caveat + headline, ...lines]) out.line(printable(line))
+  }
 }
 
 export const whatIf = defineCommand<WhatIfCommandOptions>({
@@ -40,11 +51,16 @@ export const whatIf = defineCommand<WhatIfCommandOptions>({
   runsIn: 'anywhere',
   run: async ({ kill = [], json }, context) => {
     const host = await requireHost(context)
+    const before = await host.hosts()
+    // The simulation leaves out what is down already, which must not read as good news.
+    const outages = before.problems?.filter(isCritical) ?? []
+    if (!json)
+      for (const each of outages) context.out.write(formatProblem(each, context.out, Date.now()))
     if (kill.length === 0) {
-      await printRisks(host, json, context)
+      await printRisks(host, outages, json, context)
       return 0
     }
-    const [before, after] = await Promise.all([host.hosts(), host.hosts({ without: kill.join() })])
+    const after = await host.hosts({ without: kill.join() })
     const moves = findMoves(before, after).map(({ replica, from }) => ({
       replica: replicaName(replica),
       from,
