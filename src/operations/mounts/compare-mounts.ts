@@ -1,7 +1,9 @@
 // The rule that a service's data never changes silently: compares what a container has at each path
 // with what it would get, and decides between a warning and a refusal. Pure.
+
 import type { PathScan } from '../../runtime/mounts/probe/scan-path.ts'
 import { isSystemPath, isWithin, normalizeMountPath } from '../../spec/container/mount-path.ts'
+import { memberOfVolume, withMemberVolumes } from '../../spec/service/members.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import {
   findSourceAt,
@@ -28,7 +30,7 @@ export type MountHolder = {
 
 /** A service that is being deployed. `spec` has the paths of this machine, and `plans` those of the hosts. */
 export type NextService = {
-  spec: Pick<ServiceSpec, 'host' | 'files' | 'placement'>
+  spec: Pick<ServiceSpec, 'host' | 'files' | 'placement' | 'members'>
   imageVolumes: readonly string[]
   plans: readonly MountPlan[]
 }
@@ -49,7 +51,9 @@ export const compareMounts = (
 ): MountChange[] => [
   ...compareTargets(holder, next),
   ...volumes
-    .filter((name) => !next.spec.placement.volumes.includes(name))
+    .filter(
+      (name) => !next.spec.placement.volumes.includes(name) && !memberOfVolume(next.spec, name),
+    )
     .map((name) => ({
       ...holder,
       target: '',
@@ -59,7 +63,7 @@ export const compareMounts = (
 
 const compareTargets = (holder: MountHolder, service: NextService): MountChange[] => {
   const { mounts, isPartial, replaced, ...place } = holder
-  const next = withInherited(listNextMounts(service, holder.hostId), mounts)
+  const next = withInherited(listNextMounts(service, holder), mounts)
   const data = mounts.filter((mount) => isData(mount) && !isComposeFile(mount, next, service))
   if (data.length === 0) return []
   // A mount that is added inside another one hides what is there.
@@ -74,15 +78,24 @@ const compareTargets = (holder: MountHolder, service: NextService): MountChange[
   })
 }
 
-const listNextMounts = ({ spec, imageVolumes, plans }: NextService, hostId: string) =>
-  listMountSources(spec.host, imageVolumes).map((mount): MountSource => {
-    const { result } = findPlan(plans, mount) ?? {}
-    if (!result) return mount
-    const isCopy = result.copy !== undefined && !result.hosts.includes(hostId)
-    return isCopy
-      ? { ...mount, type: 'files', name: result.path ?? '' }
-      : { ...mount, name: result.source }
-  })
+const listNextMounts = (
+  { spec, imageVolumes, plans }: NextService,
+  { hostId, mounts }: MountHolder,
+) => {
+  const member = mounts
+    .map(({ name }) => memberOfVolume(spec, name.split('/')[0] ?? ''))
+    .find(Boolean)
+  return listMountSources(withMemberVolumes(spec.host, spec, member ?? 1), imageVolumes).map(
+    (mount): MountSource => {
+      const { result } = findPlan(plans, mount) ?? {}
+      if (!result) return mount
+      const isCopy = result.copy !== undefined && !result.hosts.includes(hostId)
+      return isCopy
+        ? { ...mount, type: 'files', name: result.path ?? '' }
+        : { ...mount, name: result.source }
+    },
+  )
+}
 
 const findPlan = (plans: readonly MountPlan[], { target }: MountSource): MountPlan | undefined =>
   plans.find(({ mount }) => normalizeMountPath(mount.target) === target)

@@ -2,7 +2,6 @@
 // rollout plan, the plan into tasks, and the results into ObservedReplicas for the scheduler and
 // the proxy.
 
-import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
 import { parseReplicaId } from '../../lib/replica-key.ts'
 import { monotonicNow, RESYNC_MS } from '../../lib/time.ts'
 import { createImageFetcher } from '../images/image-fetcher.ts'
@@ -17,11 +16,11 @@ import {
   type TaskSource,
 } from '../reconciler/reconciler.ts'
 import { createStatusTracker } from '../reconciler/task-status.ts'
-import { swarmTaskSlot } from '../swarm-task.ts'
 import { createOwnPauses, type OwnPauses } from '../volumes/copies/own-pauses.ts'
 import { dependsOnConnections, describeUnconfirmedDrains } from './drain.ts'
 import { createFence } from './fence.ts'
 import { toOwnerContext } from './join-namespaces.ts'
+import { createMemberFiles } from './member-files.ts'
 import {
   assignedImages,
   createEngineCache,
@@ -33,9 +32,10 @@ import { type ObservedReplica, toObservedReplica } from './observed-replicas.ts'
 import { createOutcomeKeeper, type OutcomeKeeper } from './outcomes/outcome-keeper.ts'
 import type { DesiredReplicas, HostObservation } from './pass-types.ts'
 import { createPortProbes } from './port-probes.ts'
+import { createPrimaryProbes } from './primary-probes.ts'
 import { isReady, servingAddresses } from './readiness.ts'
 import { createNameKeeper, planRenames } from './renames.ts'
-import { HOST_VOLUME_SCOPE } from './replica-container.ts'
+import { volumeScopeOf } from './replica-container.ts'
 import { toReplicaTask } from './replica-tasks.ts'
 import { createRequestHandler } from './request-handler.ts'
 import { findImageFetch } from './required-images.ts'
@@ -91,9 +91,6 @@ export const superviseReplicas = (options: SuperviseReplicasOptions) => {
   }
 }
 
-const volumeScopeOf = (node: ContainerInspect): string =>
-  swarmTaskSlot(node.Config.Labels) ?? HOST_VOLUME_SCOPE
-
 type ReplicaSourceParts = {
   reconciler: ReconcilerHandle
   cache: EngineCache
@@ -120,6 +117,8 @@ const createReplicaSource = (
     signal,
   })
   const portProbes = createPortProbes(options, reconciler)
+  const primaryProbes = createPrimaryProbes(options, wake)
+  const memberFiles = createMemberFiles(options)
   const statusTracker = createStatusTracker(log, monotonicNow)
   const names = createNameKeeper(docker, log)
   const networks = createReplicaNetworks({ docker, log, signal, routing, extraEndpoints, wake })
@@ -199,6 +198,7 @@ const createReplicaSource = (
     const { containers, inspects, assignments, images } = observation
     const fetching = fetchMissingImages(observation)
     const rollout = advanceRollout(observation)
+    memberFiles.onAssigned(assignments)
     const network = networks.plan({ ...observation, replicas: rollout.replicas, fetching })
     const takenNames = new Set(containers.map(({ name }) => name))
     const context = {
@@ -213,6 +213,7 @@ const createReplicaSource = (
       logConfig: options.logConfig(),
       waitForPorts: options.waitForPorts,
       renderFiles: options.renderFiles,
+      memberFiles: memberFiles.filesOf,
     }
     const replicas = new Map(rollout.replicas.map((replica) => [replica.id, replica]))
     const tasks = [...replicas.values()].map((replica) => toReplicaTask(replica, context))
@@ -244,6 +245,7 @@ const createReplicaSource = (
       const details = {
         container: inspects.get(containerId),
         isReady: readyIds.includes(containerId),
+        isPrimary: primaryProbes.passes(result.decision.container),
         wasReady: portProbes.isProbedAgain(containerId),
         awaitsName: unnamed.some((rename) => rename.containerId === containerId),
         isRestarting: requests.isRestarting(result.decision.container),
@@ -263,6 +265,7 @@ const createReplicaSource = (
 
   const report = (desired: DesiredReplicas, result: PassResult): number => {
     portProbes.sync(desired)
+    primaryProbes.sync(desired)
     const readyIds = desired.containers.filter(isContainerReady).map(({ id }) => id)
     publish(desired, result, readyIds)
     // The rollout was planned with the readiness from before this pass, so a change needs another
@@ -279,6 +282,7 @@ const createReplicaSource = (
     report,
     afterStepsStarted: async (desired) => {
       await outcomes.save()
+      await memberFiles.refresh(desired)
       const due = pendingRenames(desired).filter(
         ({ replicaId }) => !memory.activeSteps.has(replicaId),
       )

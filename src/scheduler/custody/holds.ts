@@ -1,8 +1,6 @@
 // When a replica must not run on a host for the sake of its data.
 
-import { memoizeByKey } from '../../lib/memoize.ts'
 import type { Advice } from '../../lib/steps.ts'
-import type { ServiceAssignment } from '../../runtime/replicas/assignments.ts'
 import { folderName, toConvertStep } from '../../spec/service/folder-conversion.ts'
 import { isJob } from '../../spec/service/service-spec.ts'
 import { quorumMargin } from '../liveness.ts'
@@ -10,7 +8,7 @@ import { isAtRest, type Slot } from '../slots.ts'
 import { type ClusterState, hostName } from '../state.ts'
 import type { ClusterView } from '../view.ts'
 import { findHoldingConversion } from './conversions.ts'
-import { listLinkedVolumes, listUsers } from './data-unit.ts'
+import { listLinkedVolumes } from './data-unit.ts'
 import {
   currentGeneration,
   findOpenHandover,
@@ -50,14 +48,21 @@ const AWAITS_NEWER_DATA: DataHold = {
   stops: false,
 }
 
-type HoldContext = HoldView & { replica: VolumeUser; hostId: string; custody: HostCustody }
+type HoldContext = HoldView & {
+  replica: VolumeUser
+  hostId: string
+  custody: HostCustody
+  mayStop: boolean
+}
 
 type HoldRule = (context: HoldContext) => DataHold | undefined
 
+/** Without `mayStop`, a move waits: the replica is a member that the others cannot spare yet. */
 export const findDataHold = (
   replica: VolumeUser,
   hostId: string,
   { state, liveness }: HoldView,
+  mayStop = true,
 ): DataHold | undefined => {
   const { hosts, handovers, conversions } = state.custody
   if (hosts.size + handovers.length + conversions.size === 0) return undefined
@@ -66,6 +71,7 @@ export const findDataHold = (
     liveness,
     replica,
     hostId,
+    mayStop,
     custody: state.custody.hosts.get(hostId) ?? EMPTY_CUSTODY,
   }
   const holds = HOLD_RULES.flatMap((rule) => rule(context) ?? [])
@@ -194,13 +200,12 @@ const unsyncedBesideCopy: HoldRule = ({ state, replica, hostId, custody }) => {
   return others.some((id) => !asked.includes(id)) ? AWAITS_NEWER_DATA : undefined
 }
 
-const lastPassOfMove: HoldRule = ({ state, replica, custody }) => {
+const lastPassOfMove: HoldRule = ({ state, replica, custody, mayStop }) => {
   const move = concerning(custody.moves, replica).find(
     ({ phase }) => phase === 'stopping' || phase === 'committing',
   )
-  return (
-    move && { awaits: `its move to ${hostName(state, move.to)}`, stops: true, text: move.error }
-  )
+  const stops = mayStop || move?.allowsOutage === true
+  return move && { awaits: `its move to ${hostName(state, move.to)}`, stops, text: move.error }
 }
 
 /** A power cut may have come between the decision and its handover, which a peer may have all the same. */
@@ -256,41 +261,3 @@ export const explainDataHold = (slot: Slot, view: HoldView): Advice | undefined 
   if (!text && !steps && !isJob(service.spec)) return undefined
   return { text: `waits for ${awaits}${text ? `; ${text}` : ''}`, steps }
 }
-
-/** Applies the holds, and has the image fetched for a service of which this host has a copy, or is getting one. */
-export const withDataHolds = (
-  assignment: ServiceAssignment,
-  serviceKey: string,
-  slots: readonly Slot[],
-  view: ClusterView,
-): ServiceAssignment => {
-  const { self, state } = view
-  let result = listExpected(state, self).includes(serviceKey)
-    ? { ...assignment, prefetchesImage: true }
-    : assignment
-  for (const slot of slots) {
-    const claim = state.hosts.get(self)?.claims[slot.key]
-    const hold = claim && findDataHold(slot, self, view)
-    if (!hold) continue
-    // A replica at rest must stay so, and a job is left to finish.
-    const stops = hold.stops && !slot.run && !isAtRest(claim, slot.service)
-    result = stops
-      ? {
-          ...result,
-          numbers: result.numbers.filter((number) => number !== slot.number),
-          stopsAtOnce: true,
-        }
-      : { ...result, waitingFor: { ...result.waitingFor, [slot.number]: [hold.awaits] } }
-  }
-  return result
-}
-
-const listExpected = memoizeByKey((state: ClusterState, self: string): string[] =>
-  [
-    ...[...state.custody.hosts.values()].flatMap(({ moves, standbys }) => [
-      ...moves.filter(isUnfinished),
-      ...standbys,
-    ]),
-    ...listStoredCopies(state).filter(({ lacks }) => !lacks),
-  ].flatMap(({ to, volumes }) => (to === self ? listUsers(state, volumes) : [])),
-)
