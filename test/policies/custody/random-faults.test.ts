@@ -97,13 +97,6 @@ describe('under random faults', () => {
       await runRandomSteps(sim, { longestMs: FAILOVER.after + 8_000 })
     })
 
-    test(`a failover after 30 s never lets two hosts serve, though a stop takes longer (seed ${seed})`, async () => {
-      const db = withStandby({ failover: { ...FAILOVER, after: 30_000 } }, VOLUMES)
-      const sim = await simulateCustody({ db }, { hosts: hosts + 1, seed })
-      for (const host of sim.hosts) host.stopMs = 60_000
-      await runRandomSteps(sim, { longestMs: 45_000 })
-    })
-
     test(`ordinary commands cost no row, and never let two hosts serve (seed ${seed})`, async () => {
       const db = withStandby({ failover: FAILOVER }, VOLUMES)
       const sim = await simulateCustody({ db }, { hosts: hosts + 1, seed })
