@@ -1,6 +1,6 @@
 # PostgreSQL on three hosts. Your services connect to db:5432, which leads to the primary.
 # Patroni runs each member and elects the primary. etcd holds the lock for that election.
-# The guide is docs/guide/replicated-databases.md of Serfnode.
+# The guide is docs/data/replicated-databases.md of Serfnode.
 services:
   db:
     build: { context: ., target: db }

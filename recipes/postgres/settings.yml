@@ -9,7 +9,7 @@ postgresql:
     max_slot_wal_keep_size: 4GB
     wal_receiver_timeout: 10s
     wal_sender_timeout: 10s
-    wal_retrieve_retry_interval: 500ms
+    wal_retrieve_retry_interval: 1s
   # A former primary drops the commits that nobody confirmed, or else takes a new copy.
   use_pg_rewind: true
   remove_data_directory_on_rewind_failure: true

@@ -10,6 +10,11 @@ status_of() { curl -s --noproxy '*' -m 2 "http://$1:8008/patroni" || true; }
 # Prints primary, replica, uninitialized (it has no data) or another role; nothing without an answer.
 role_of() { status_of "$1" | jq -r .role; }
 
+others_are_empty() {
+  local other
+  for other in "${others[@]}"; do [ "$(role_of "$other")" = uninitialized ] || return 1; done
+}
+
 # Sends the JSON $2 to the path $1 of this member's API. The password is on no command line.
 ask_patroni() {
   local login

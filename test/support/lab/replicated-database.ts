@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { ROOT } from '../../../scripts/setup/paths.ts'
 import { tryDocker } from '../docker.ts'
 import { eventually } from '../eventually.ts'
+import { printOnFailure } from '../failure-logs.ts'
 import { BASE, IMAGE } from '../images.ts'
 import { commandOn } from './command.ts'
 import { findGaps, RECORDS, readWrites } from './database-writes.ts'
@@ -78,6 +79,12 @@ const projectFile = (adapter: DatabaseAdapter, changes: ServiceChanges) => {
   return { name: 'shop', include: [`${adapter.recipe}/compose.yaml`], services }
 }
 
+const LOGS = `for name in $(docker ps -a --format '{{.Names}}' --filter name=^/shop-); do
+  echo "--- $name on $(hostname)"; docker logs -t --tail 60 "$name" 2>&1 | cut -c12-19,31-300; done`
+
+const readLogs = async (server: LabHost): Promise<string> =>
+  (await server.isOn()) ? server.exec(['sh', '-c', LOGS]) : ''
+
 /** Opens the lab, and writes the project on the laptop. `start` deploys it. */
 export const openReplicatedDatabase = async (adapter: DatabaseAdapter) => {
   const images = await buildRecipe(adapter)
@@ -107,6 +114,10 @@ export const openReplicatedDatabase = async (adapter: DatabaseAdapter) => {
     laptop.write(ENV.COMPOSE_FILE, JSON.stringify(projectFile(adapter, changes)))
   await serfnode('init', '--recipe', adapter.recipe, PROJECT)
   await writeProject()
+
+  const stopPrinting = printOnFailure(async () =>
+    [(await trySerfnode('ps')).output, ...(await Promise.all(servers.map(readLogs)))].join('\n'),
+  )
 
   const writes = () => readWrites(lab, SERVERS)
 
@@ -151,6 +162,7 @@ export const openReplicatedDatabase = async (adapter: DatabaseAdapter) => {
 
   return {
     lab,
+    close: () => stopPrinting().then(lab.close),
     servers,
     laptop,
     trySerfnode,
