@@ -4,6 +4,7 @@
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
+import type { PlacementView } from '../../../src/views/placement-view.ts'
 import { eventually } from '../../support/eventually.ts'
 import { IMAGE } from '../../support/images.ts'
 import { commandOn } from '../../support/lab/command.ts'
@@ -52,12 +53,14 @@ describe('a service with members', { skip: noLab() }, () => {
     return stdout + stderr
   }
   const members = async () => {
-    const { replicas, hosts } = JSON.parse(await run(h1, 'ps', '--services', '--json'))
+    const { replicas, hosts }: PlacementView = JSON.parse(
+      await run(h1, 'ps', '--services', '--json'),
+    )
     return replicas
       .filter(({ service }) => service === 'db')
       .map((each) => ({ ...each, on: hosts.find(({ id }) => id === each.host)?.name }))
   }
-  const hostOf = async (number: number) => lab.host((await members())[number - 1].on)
+  const hostOf = async (number: number) => lab.host((await members())[number - 1]!.on!)
   const inMember = async (number: number, script: string) =>
     (await hostOf(number)).docker('exec', `shop-db-${number}`, 'sh', '-c', script)
   const untilReady = (count: number) =>
@@ -108,7 +111,9 @@ describe('a service with members', { skip: noLab() }, () => {
     await inMember(2, 'touch /data/primary')
     await untilPrimary(2)
     for (const number of [1, 2]) await inMember(number, 'rm /data/primary')
-    await eventually(async () => assert.match(await run(h1, 'alerts', '--json'), /no replica passes/))
+    await eventually(async () =>
+      assert.match(await run(h1, 'alerts', '--json'), /no replica passes/),
+    )
     await assert.rejects(answers(h1))
     await inMember(2, 'touch /data/primary')
     await untilPrimary(2)
@@ -120,17 +125,18 @@ describe('a service with members', { skip: noLab() }, () => {
     let isDone = false
     const restart = (async () => {
       await host.docker('restart', 'serfnode-host')
-      await eventually(async () => assert.ok((await members())[1].primary))
+      await eventually(async () => assert.ok((await members())[1]?.primary))
     })().finally(() => {
       isDone = true
     })
-    while (!isDone) for (const each of [h1, host]) assert.equal(await fetchShop(each, '/db'), 'shop-db-2')
+    while (!isDone)
+      for (const each of [h1, host]) assert.equal(await fetchShop(each, '/db'), 'shop-db-2')
     await restart
   })
 
   test('is updated one member at a time, the primary last', async () => {
     await up(h1, shop('two'))
-    const order = (await members()).sort((a, b) => a.status.since.localeCompare(b.status.since))
+    const order = (await members()).sort((a, b) => a.status!.since.localeCompare(b.status!.since))
     assert.deepEqual(
       order.map(({ number }) => number),
       [1, 3, 2],
@@ -153,7 +159,10 @@ describe('a service with members', { skip: noLab() }, () => {
 
   test('stops a member for a drain, and holds an update back meanwhile', async () => {
     const host = await hostOf(3)
-    assert.match(await run(h1, 'host', 'drain', host.name), /db\.3 +is stopped while h\d is drained/)
+    assert.match(
+      await run(h1, 'host', 'drain', host.name),
+      /db\.3 +is stopped while h\d is drained/,
+    )
     assert.equal(await host.docker('ps', '-qf', 'name=^/shop-db'), '')
     await up(h1, shop('two'))
     await h1.write(SHOP_FILE, JSON.stringify(shop('three')))
@@ -167,11 +176,13 @@ describe('a service with members', { skip: noLab() }, () => {
 
   test('moves one member with its volume', async () => {
     const token = await run(h1, 'token')
-    await lab.host('h4').exec([
-      'sh',
-      '-c',
-      `docker run -d --name serfnode-host -v /var/run/docker.sock:/var/run/docker.sock -e SERFNODE_HOST=1 -e PEER=${token} ${IMAGE}`,
-    ])
+    await lab
+      .host('h4')
+      .exec([
+        'sh',
+        '-c',
+        `docker run -d --name serfnode-host -v /var/run/docker.sock:/var/run/docker.sock -e SERFNODE_HOST=1 -e PEER=${token} ${IMAGE}`,
+      ])
     await eventually(async () => assert.match(await run(h1, 'host', 'ls'), /^h4 +up/m))
     await inMember(3, 'echo kept >/data/rows')
     await run(h1, 'move', 'db.3', 'h4')
@@ -186,10 +197,16 @@ describe('a service with members', { skip: noLab() }, () => {
       assert.match(await run(h1, 'alerts', '--json'), /has 2 of 3 members ready, and needs 2/),
     )
     await untilPrimary(2, ['h1'])
-    assert.match(await run(h1, 'host', 'rm', 'h4', '--dry-run'), /db\.3 starts empty .* fills again/)
+    assert.match(
+      await run(h1, 'host', 'rm', 'h4', '--dry-run'),
+      /db\.3 starts empty .* fills again/,
+    )
     await run(h1, 'host', 'rm', 'h4', '--yes')
     await untilReady(3)
-    assert.equal(await inMember(3, 'ls /data; tail -1 /etc/serfnode/member'), 'SERFNODE_FOUNDING=false')
+    assert.equal(
+      await inMember(3, 'ls /data; tail -1 /etc/serfnode/member'),
+      'SERFNODE_FOUNDING=false',
+    )
   })
 
   test('is founded anew only after down -v', async () => {
