@@ -25,7 +25,7 @@ describe('the MariaDB recipe takes writes through planned work', { skip: noLab()
     app = await openReplicatedDatabase(MARIADB)
     h1 = app.lab.host('h1')
   })
-  after(() => app?.lab.close())
+  after(() => app?.close())
 
   test('one host runs one member, which stays the writer while two more join', async () => {
     await app.start([h1])

@@ -20,7 +20,7 @@ describe('the MariaDB recipe loses no acknowledged write in an outage', { skip: 
     app = await openReplicatedDatabase(MARIADB)
     await app.start()
   })
-  after(() => app?.lab.close())
+  after(() => app?.close())
 
   // The role goes to the member that has run longest, so each host dies as the writer.
   test('each host loses power in turn, and its return does not move the writer', async () => {
