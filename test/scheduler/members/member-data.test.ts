@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { listUnready } from '../../../src/operations/hosts/lost/await-recovery.ts'
 import { planRemoval } from '../../../src/operations/hosts/lost/plan-removal.ts'
 import { findRisks } from '../../../src/policies/risks/find-risks.ts'
 import { deleteServices, scaleServices } from '../../../src/scheduler/desired-state.ts'
@@ -136,6 +137,9 @@ describe('the number of members', () => {
     up(sim)
     const { wanted, trouble } = serviceOn(sim, 'h1', 'db')
     assert.equal(wanted, 3)
+    const { placement } = factsOn(sim, 'h1')
+    const plan = { placement, lost: { id: 'h3' }, effects: [{ services: ['shop/db'] }] }
+    assert.deepEqual(listUnready(placement, plan as never), [], 'host rm has nothing to wait for')
     assert.equal(trouble?.reason, 'no host fits: h1 has another member, h2 has another member')
   })
 

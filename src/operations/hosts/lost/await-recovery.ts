@@ -106,12 +106,22 @@ export const listUnready = (
   view.replicas
     .filter(({ project }) => isAffected(project, plan))
     .filter(({ ready, run, only }) => !ready && !run && !isAway(view, only))
+    .filter((replica) => !lacksOnlyHost(view, replica))
     .filter(({ status }) => status?.state !== 'stopped' && status?.state !== 'done')
     .map((replica) => ({
       subject: replicaName(replica),
       reason: replicaReason(replica, prefix) || 'it is not ready',
       patienceMs: choosePatience(replica),
     }))
+
+/** The plan has said that a member waits for a new host. Its service works without it. */
+const lacksOnlyHost = ({ hosts, replicas }: PlacementView, replica: ReplicaView): boolean => {
+  const members = replicas.filter((each) => serviceOf(each) === serviceOf(replica))
+  const ready = members.filter((each) => each.ready).length
+  return (
+    !replica.host && hosts.length < members.length && ready >= (replica.members_needed ?? Infinity)
+  )
+}
 
 const choosePatience = ({ stuck, status }: ReplicaView): number => {
   if (stuck || status?.state === 'failed' || status?.state === 'paused') return SYNC_MS

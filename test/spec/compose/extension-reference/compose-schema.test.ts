@@ -44,6 +44,8 @@ service:
   - on_cut: both
     restart_unhealthy: 5m
     api: true
+    members: { needs: 2 }
+    primary: { http: ":8008/primary" }
     schedule: { cron: "30 2 * * *", timezone: Europe/Berlin, deadline: 1h, timeout: 20m }
     autoscale: { min: 2, max: 8, cpu: 60%, scale_down_after: 5m }
     templates:
@@ -58,7 +60,7 @@ service:
         basic_auth: users
         allow: 10.0.0.0/8
         certificate: pem
-  - { schedule: "@daily", autoscale: { min: 1, max: 2, connections: 50 }, ingress: shop.example.com }
+  - { schedule: "@daily", autoscale: { min: 1, max: 2, connections: 50 }, ingress: shop.example.com, members: true }
   - { ingress: { url: shop.example.com/api, port: 80, ${ROUTE_KEYS.join(', ')} } }
 volume:
   - standby: 5m
