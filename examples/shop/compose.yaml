@@ -1,5 +1,8 @@
 name: shop
 
+# The service db: PostgreSQL on three servers. To write this folder: serfnode init --recipe postgres
+include: [postgres/compose.yaml]
+
 x-serfnode:
   alerts:
     ntfy: ${NTFY_URL:?}
@@ -12,7 +15,7 @@ x-app: &app
   environment: &database
     PGHOST: db
     PGUSER: postgres
-    PGPASSWORD: ${DB_PASSWORD:?}
+    PGPASSWORD: ${POSTGRES_PASSWORD:?}
 
 services:
   # Serves the pages, and passes the rest to web and uploads.
@@ -49,16 +52,6 @@ services:
     depends_on:
       db: { condition: service_healthy }
 
-  db:
-    image: postgres:17
-    environment:
-      POSTGRES_PASSWORD: ${DB_PASSWORD:?}
-    volumes: [data:/var/lib/postgresql/data]
-    healthcheck:
-      test: pg_isready -h 127.0.0.1 -U postgres
-      interval: 5s
-      start_period: 1m
-
   # A volume is on one host. This service keeps the files, so that web can run on any.
   uploads:
     image: nginx:1.28
@@ -83,12 +76,11 @@ services:
       schedule: { cron: "30 2 * * *", timeout: 1h }
 
 volumes:
-  data: &protected
+  uploads:
     x-serfnode:
       standby:
         every: 1m
-        failover: { after: 2m, max_loss: 10m }
-  uploads: *protected
+        failover: { after: 30s, max_loss: 10m }
   backups:
     x-serfnode:
       standby:

@@ -7,7 +7,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { ROOT } from '../../support/docs.ts'
-import { untilMatch } from '../../support/eventually.ts'
+import { eventually, untilMatch } from '../../support/eventually.ts'
 import { PACKAGE_FILE } from '../../support/lab/laptop.ts'
 import { noLab } from '../../support/lab/requirements.ts'
 import {
@@ -33,7 +33,7 @@ describe('a reader with a laptop and three servers', { skip: noLab() }, () => {
     const file = readFileSync(join(ROOT, 'examples/shop/compose.yaml'), 'utf8')
     assert.deepEqual(
       tutorial.blocks('yaml').map((block) => file.includes(block)),
-      [true, true],
+      [true, true, true],
     )
   })
 
@@ -43,9 +43,9 @@ describe('a reader with a laptop and three servers', { skip: noLab() }, () => {
     await tutorial.follow('host add')
     await tutorial.follow('serfnode up')
     await tutorial.follow('item=tea')
-    // The page calls the database's server h1.
-    if (!/^shop\/db\.1 .* h1 /m.test(await tutorial.follow('serfnode ps')))
-      await run('serfnode move db h1')
+    assert.match(await tutorial.follow('serfnode ps'), /^shop\/db\.\d .* primary/m)
+    // The page calls the primary's server h1.
+    await rented.makePrimary('h1')
   })
 
   test('gets a test alert, a dump, and the all-clear', async () => {
@@ -59,13 +59,17 @@ describe('a reader with a laptop and three servers', { skip: noLab() }, () => {
     await tutorial.follow('serfnode up')
   })
 
-  test("finds the order again after the loss of the database's server", async () => {
+  test("finds the order again after the loss of the primary's server", async () => {
     await rented.lab.kill('h1')
     await tutorial.repeat('host ls')
     await untilMatch(rented.alerts, /h1 is (lost|unreachable)/)
     assert.match(await run('curl -s --connect-timeout 5 https://shop.example.com'), /<h1>Shop/)
-    await tutorial.repeat('/api/orders', FAILOVER_PATIENCE_MS)
-    await untilMatch(rented.alerts, /a copy of shop_data was promoted/)
+    await tutorial.repeat('/api/orders')
+    await untilMatch(rented.alerts, /shop\/db has 2 of 3 members ready/)
+    await eventually(
+      async () => assert.doesNotMatch(await run('serfnode ps'), /takes over by itself/),
+      { every: 2_000, within: FAILOVER_PATIENCE_MS },
+    )
     await tutorial.follow('host rm h1')
     assert.doesNotMatch(await run('serfnode host ls'), /^h1 /m)
   })

@@ -3,10 +3,11 @@
 // What each step has cost that customer is saved in .cache/shop.json.
 
 import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { CACHE } from '../../../scripts/setup/paths.ts'
+import { CACHE, ROOT } from '../../../scripts/setup/paths.ts'
 import { VERSION } from '../../../src/lib/version.ts'
 import { STAGED_IMAGE } from '../../../src/operations/upgrade/read-installation.ts'
 import { eventually, untilEqual, untilMatch } from '../../support/eventually.ts'
@@ -14,7 +15,7 @@ import { IMAGE } from '../../support/images.ts'
 import { PACKAGE_FILE } from '../../support/lab/laptop.ts'
 import { noLab } from '../../support/lab/requirements.ts'
 import { publicAddress } from '../../support/lab/server-networks.ts'
-import { buildRelease, RELEASE_COMMITS, type Release } from '../../support/released.ts'
+import { buildRelease, RELEASE_COMMITS, RELEASES, type Release } from '../../support/released.ts'
 import { startOrdering } from '../../support/shop/orders.ts'
 import {
   DOMAIN,
@@ -25,6 +26,8 @@ import {
 
 const [[PREVIOUS, PREVIOUS_COMMIT] = ['', '']] = RELEASE_COMMITS
 const PREVIOUS_IMAGE = 'sntest-shop-previous'
+/** The shop's file from before there were recipes, which has one PostgreSQL with a standby copy. */
+const SINGLE_DATABASE = `${execFileSync('git', ['show', `${RELEASES.routes}:examples/shop/compose.yaml`], { cwd: ROOT })}`
 const CURL = `curl -fsS --connect-timeout 5 https://${DOMAIN}`
 
 describe('the shop on three servers with a firewall, two interfaces and the newest engine', {
@@ -37,7 +40,6 @@ describe('the shop on three servers with a firewall, two interfaces and the newe
   const costs: Record<string, object> = {}
 
   const shell = (line: string, expectedCode = 0) => rented.laptop.shell(line, expectedCode)
-  const findDatabase = async () => /^shop\/db\.1 .* (h\d) /m.exec(await shell('serfnode ps'))![1]
   const untilProtected = () =>
     eventually(
       async () => {
@@ -62,31 +64,18 @@ describe('the shop on three servers with a firewall, two interfaces and the newe
   }
   const lose = async (name: string) => {
     await untilProtected()
-    if ((await findDatabase()) !== name) {
-      await shell(`serfnode move db ${name}`)
-      await untilProtected()
-      assert.deepEqual((await endStep(`move of the database to ${name}`)).lost, [])
-    }
-    const copyBegan = Date.now()
-    // The power is cut 30 orders after a copy whose time is known.
-    await shell('serfnode volume copy db')
-    const count = (await customer.readStored()).length
-    await eventually(
-      async () => assert.equal((await customer.readStored()).length > count + 30, true),
-      { every: 1_000 },
-    )
+    await rented.makePrimary(name)
+    await untilProtected()
+    assert.deepEqual((await endStep(`switch of the primary to ${name}`)).lost, [])
     await rented.lab.kill(name)
 
-    const isWhole = async () => {
-      assert.equal(await shell(`${CURL}${picture}`), 'pixels')
-      await shell(`${CURL}/api/orders`)
-    }
     await untilMatch(rented.alerts, new RegExp(`${name} is (lost|unreachable)`))
-    await eventually(isWhole, { every: 1_000, within: FAILOVER_PATIENCE_MS })
-    const { lost } = await endStep(`loss of ${name}, with the database`)
-    const unexpected = lost.filter(({ end }) => end < copyBegan)
-    assert.deepEqual(unexpected, [])
-    assert.notEqual(await findDatabase(), name)
+    await eventually(async () => assert.equal(await shell(`${CURL}${picture}`), 'pixels'), {
+      every: 1_000,
+      within: FAILOVER_PATIENCE_MS,
+    })
+    assert.deepEqual((await endStep(`loss of ${name}, with the primary`)).lost, [])
+    assert.notEqual(await rented.findPrimary(), name)
   }
 
   before(async () => {
@@ -107,7 +96,10 @@ describe('the shop on three servers with a firewall, two interfaces and the newe
   })
 
   test(`is deployed from a laptop with version ${PREVIOUS}, and takes orders and pictures`, async () => {
-    await shell('cp .env.example .env')
+    await shell(
+      'mv compose.yaml replicated.yaml; cp .env.example .env; echo DB_PASSWORD=tea4two >>.env',
+    )
+    await rented.laptop.host.write('/srv/shop/compose.yaml', SINGLE_DATABASE)
     await rented.editSettings()
     const logins = rented.servers.map((server) => `root@${publicAddress(server)}`)
     await rented.follow(`serfnode host add --new shop ${logins.join(' ')}\nserfnode up`)
@@ -139,12 +131,23 @@ describe('the shop on three servers with a firewall, two interfaces and the newe
     await assertUnnoticed(`upgrade from ${PREVIOUS}`)
   })
 
+  test('its database goes into the PostgreSQL recipe as the guide says, with every order', async () => {
+    await shell(`serfnode stop web worker
+      serfnode exec -T db pg_dump -U postgres --format=custom postgres >shop.dump
+      serfnode down db
+      mv replicated.yaml compose.yaml; serfnode init --recipe postgres
+      serfnode up db`)
+    await shell(`serfnode exec -T db on-primary pg_restore --clean --if-exists --single-transaction --dbname=postgres <shop.dump
+      serfnode up`)
+    assert.deepEqual((await endStep('change to the recipe')).lost, [])
+  })
+
   test('an update of the code, the schema and a mounted file costs no order', async () => {
     await shell(`sed -i s/Welcome/Hello/ app/web.py; sed -i 's/<h1>Shop/<h1>Tea/' static/index.html
       echo 'query("ALTER TABLE orders ADD COLUMN IF NOT EXISTS note text")' >>app/migrate.py
       serfnode up`)
     assert.match(await shell(`${CURL}/api/greeting; ${CURL}`), /Hello.*<h1>Tea/s)
-    await shell(`serfnode exec db psql -U postgres -c 'SELECT note FROM orders LIMIT 1'`)
+    await shell(`serfnode exec db on-primary psql -c 'SELECT note FROM orders LIMIT 1'`)
     await assertUnnoticed('update')
   })
 
@@ -157,7 +160,7 @@ describe('the shop on three servers with a firewall, two interfaces and the newe
   })
 
   for (const name of ['h1', 'h2'])
-    test(`the loss of ${name} costs at most the orders since the database's last copy, and its return none`, async () => {
+    test(`the loss of ${name} loses no order, and neither does its return`, async () => {
       await lose(name)
       await rented.boot(rented.lab.host(name))
       await untilProtected()
@@ -175,5 +178,5 @@ describe('the shop on three servers with a firewall, two interfaces and the newe
     assert.match(await shell(dump), new RegExp(`\\t${item}\\t`))
   })
 
-  test("the loss of h3 costs at most the orders since the database's last copy", () => lose('h3'))
+  test('the loss of h3 loses no order', () => lose('h3'))
 })

@@ -6,16 +6,22 @@ import { buildTools } from '../tools-image.ts'
 export const STAND_INS = {
   'serfnode-test-nginx': ['nginx', 'nginx:1.28'],
   'serfnode-test-python': ['python:3.13-slim'],
+  'serfnode-test-debian': ['debian:trixie-slim'],
   [DATABASES]: ['postgres:17'],
 }
 
 /** Returns the name of the image. */
-export const buildStandIn = async (name: 'nginx' | 'python'): Promise<string> => {
+export const buildStandIn = async (name: 'nginx' | 'python' | 'debian'): Promise<string> => {
   const image = `serfnode-test-${name}`
   await buildTools(image, join(import.meta.dirname, name))
   return image
 }
 
 export const buildStandIns = async (): Promise<void> => {
-  await Promise.all([buildStandIn('nginx'), buildStandIn('python'), buildDatabases()])
+  await Promise.all([
+    buildStandIn('nginx'),
+    buildStandIn('python'),
+    buildStandIn('debian'),
+    buildDatabases(),
+  ])
 }

@@ -3,7 +3,7 @@
 // Internet: DNS, the certificate authority and the receiver of alerts. Declare `needs=pebble`.
 import { join } from 'node:path'
 import { ROOT } from '../docs.ts'
-import { PATIENCE_MS } from '../eventually.ts'
+import { PATIENCE_MS, untilEqual } from '../eventually.ts'
 import { IMAGE } from '../images.ts'
 import type { LabHost } from '../lab/host.ts'
 import { openLab } from '../lab/lab.ts'
@@ -19,7 +19,7 @@ export const DOMAIN = 'shop.example.com'
 /** The root of the authority's certificates, on the laptop. */
 export const TRUSTED_ROOT = '/srv/root.pem'
 
-/** The shop's copies take over after two minutes. */
+/** The copy of the shop's backups takes over after two minutes. */
 export const FAILOVER_PATIENCE_MS = PATIENCE_MS + 120_000
 
 const SERVERS = ['h1', 'h2', 'h3']
@@ -60,6 +60,9 @@ export const openRentedServers = async ({ newestEngine = false, images = [] as s
     await outside.write('/srv/home/root/.curlrc', `cacert = ${TRUSTED_ROOT}\n`)
     const usePebble = `serfnode host set acme_directory=${pebble.directory} acme_ca=/srv/acme-ca.pem`
 
+    const findPrimary = async () =>
+      /^shop\/db\.\d .* (h\d) .*primary/m.exec(await laptop.shell('serfnode ps'))?.[1]
+
     return {
       lab,
       servers,
@@ -69,9 +72,18 @@ export const openRentedServers = async ({ newestEngine = false, images = [] as s
         laptop.shell(commands.replace(/^serfnode host add --new .*/m, `$&\n${usePebble}`)),
       /** What a reader changes in `.env`. */
       editSettings: (): Promise<string> =>
-        laptop.shell(
-          `sed -i 's,^NTFY_URL=,&${receiver.url}/ntfy,; s,^DB_PASSWORD=,&tea4two,' .env`,
-        ),
+        laptop.shell(`sed -i 's,^NTFY_URL=,&${receiver.url}/ntfy,' .env`),
+      findPrimary,
+      /** Hands the role of the primary to the member on that server. */
+      makePrimary: async (name: string): Promise<void> => {
+        const listing = await laptop.shell('serfnode ps')
+        const [, number] = new RegExp(`^shop/db\\.(\\d) .* ${name} `, 'm').exec(listing)!
+        if ((await findPrimary()) === name) return
+        await laptop.shell(
+          `serfnode exec -T db patronictl switchover --force --candidate shop-db-${number} db`,
+        )
+        await untilEqual(findPrimary, name)
+      },
       alerts: async (): Promise<string> =>
         (await receiver.requests('/ntfy')).map(({ body }) => body).join('\n'),
       boot: async (server: LabHost): Promise<void> => {
