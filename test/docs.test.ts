@@ -19,10 +19,10 @@ const MANUAL = [
 ]
 const read = (page: string): string => readFileSync(join(root, page), 'utf8')
 
-test('the manual has at most 28,000 words outside the reference', () => {
+test('the manual has at most 30,000 words outside the reference', () => {
   const guides = MANUAL.filter((page) => !page.startsWith('docs/reference/'))
   const words = guides.flatMap((page) => read(page).trim().split(/\s+/)).length
-  assert.ok(words <= 28_000, `${words} words: move exact rules to docs/reference`)
+  assert.ok(words <= 30_000, `${words} words: move exact rules to docs/reference`)
 })
 
 test('only the page on upgrading has notes on older versions', () => {

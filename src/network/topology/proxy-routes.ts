@@ -75,7 +75,7 @@ export const planReplicaBackends = (
   for (const endpoint of services.flatMap(({ routed }) => routed?.endpoints ?? [])) {
     if (endpoint.location !== 'local' || endpoint.oneOff) continue
     const id = replicaProxyId(replicaKeyOfId(endpoint.id))
-    groups.set(id, [...(groups.get(id) ?? []), endpoint])
+    groups.set(id, [...(groups.get(id) ?? []), { ...endpoint, isSecondary: false }])
   }
   return new Map(
     [...groups].map(([id, group]) => [
@@ -137,7 +137,8 @@ const toRoute = (
     replicas.some(({ state }) => state === 'ready'),
   )
   // Another host's proxy gets only local replicas, so that no connection passes between hosts twice.
-  const local = toLocalCandidates(replicas, links)
+  // Only the router can follow a primary.
+  const local = routed?.hasPrimary ? link : toLocalCandidates(replicas, links)
   return {
     virtualAddress,
     backends: preferReady([...listLegacyCandidates(legacy), ...link]),

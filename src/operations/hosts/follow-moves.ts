@@ -11,6 +11,7 @@ import {
   replicaReason,
 } from '../../views/text/replica-labels.ts'
 import type { StreamingContext } from '../context.ts'
+import { serviceOf } from './bound-to-host.ts'
 
 const MOVE_TIMEOUT_MS = 600_000
 
@@ -47,6 +48,18 @@ export const printMoves = (
     )
   }
   if (moves.length === 0) out.line('no replica moves')
+  const stuck = moves.flatMap(({ replica }) =>
+    replica.stuck && replica.members_needed ? replica : [],
+  )
+  for (const line of new Set(stuck.map((member) => describeMembers(after, member))))
+    out.line(printable(line))
+}
+
+const describeMembers = ({ replicas }: PlacementView, member: ReplicaView): string => {
+  const members = replicas.filter((each) => serviceOf(each) === serviceOf(member))
+  const ready = members.filter((each) => each.ready && !each.stuck).length
+  const verdict = ready >= (member.members_needed ?? 0) ? 'goes on' : 'is down'
+  return `${serviceOf(member)} ${verdict} with ${ready} of ${members.length} members; it needs ${member.members_needed}`
 }
 
 /** `count` includes `replica`. It changes too often for output that cannot be rewritten. */

@@ -37,6 +37,8 @@ export const describeServiceState = (service: ServiceView): string => {
   if (waiting.length > 0) return `waits for ${waiting.join(', ')}`
   if (service.awaited_routers)
     return `waits for the router of ${service.awaited_routers.join(', ')} to stop sending requests to an old container`
+  if (service.has_primary === false && service.ready === wanted)
+    return 'waits for a replica to pass the check of x-serfnode.primary'
   if (service.run !== undefined) return describeRun(service)
   return `${trouble ? 'rolling back' : state}${wanted > 1 ? `, ${describeProgress(service)}` : ''}`
 }

@@ -7,7 +7,7 @@ import type { PlacementView } from '../../views/placement-view.ts'
 import type { VolumeView } from '../../views/volume-view.ts'
 import type { StreamingContext } from '../context.ts'
 import { formatError } from '../format-error.ts'
-import { serviceOf } from '../hosts/bound-to-host.ts'
+import { explainPin, listOtherMembers, serviceOf } from '../hosts/bound-to-host.ts'
 import { listCurrentVolumes } from './current-volumes.ts'
 import { followTransfer } from './follow-transfer.ts'
 import { findHostView, openHostAccess, type VolumeCluster } from './host-access.ts'
@@ -35,11 +35,24 @@ export const moveService = async (
   }
 }
 
+/** The other members have the data of one that no other host can take. */
+const staysAsMember = (placement: PlacementView, volume: VolumeView): boolean =>
+  listOtherMembers(placement, volume).length > 0 &&
+  placement.replicas.some(
+    (each) =>
+      serviceOf(each) === serviceOf(volume) &&
+      each.number === volume.member &&
+      explainPin(placement, each, volume.host),
+  )
+
 /** The volumes that a drain takes along. Those of a global service belong to their host. */
-const listMovableVolumes = (placement: PlacementView, from: string): VolumeView[] => {
+export const listMovableVolumes = (placement: PlacementView, from: string): VolumeView[] => {
   const globals = placement.replicas.filter(({ only }) => only).map(serviceOf)
   return listCurrentVolumes(placement).filter(
-    (volume) => volume.host === from && !globals.includes(serviceOf(volume)),
+    (volume) =>
+      volume.host === from &&
+      !globals.includes(serviceOf(volume)) &&
+      !staysAsMember(placement, volume),
   )
 }
 

@@ -1,7 +1,9 @@
 // The standby copies and superseded volumes that the hosts have, and whose data each could replace.
+
 import { memoizeByKey } from '../../lib/memoize.ts'
 import { parseCopyName } from '../../spec/service/volume-copies.ts'
 import { type ClusterState, volumeKey } from '../state.ts'
+import { canRefill } from '../volumes/member-volumes.ts'
 import { listUsers, listVolumesOn } from './data-unit.ts'
 import { findHandover, findHolder, findOpenHandover, isDoneOn } from './handovers.ts'
 import { type DataVolume, volumeNames } from './records.ts'
@@ -37,7 +39,8 @@ export const listStoredCopies = memoizeByKey((state: ClusterState): StoredCopy[]
   const copies = new Map<string, StoredCopy>()
   for (const { name, ...place } of listCopyVolumes(state)) {
     const time = (place.role === 'standby' ? findCopyTime : findReplacementTime)(state, place)
-    if (!time) continue
+    // A member that returned with old data would have forgotten what it has promised to the others.
+    if (!time || canRefill(state, name)) continue
     const { volume = { name }, host: from = place.to } = findOriginal(state, name) ?? {}
     const services = listUsers(state, [volume])
     const key = `${[place.to, place.id, from, services]}`

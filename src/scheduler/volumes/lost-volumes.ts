@@ -15,6 +15,7 @@ import { isDown, type LivenessMap } from '../liveness.ts'
 import type { Slot } from '../slots.ts'
 import { type ClusterState, hostName, type VolumeRecord } from '../state.ts'
 import type { ClusterView } from '../view.ts'
+import { canRefill } from './member-volumes.ts'
 
 /** As the engine abbreviates ids. */
 const SHORT_NAME_LENGTH = 12
@@ -115,11 +116,7 @@ export const describeLoss = (volume: VolumeRecord, state: ClusterState): Advice 
       steps: [toUpStep('when its data is complete, run')],
     }
   const other = findSubstituteHost(state, volume)
-  const isCopied = [...state.volumes.values()].some(
-    (each) =>
-      volume.isFounded && each.service === volume.service && each.isFounded && !isLost(each),
-  )
-  if (isCopied && state.hosts.has(volume.host))
+  if (canRefill(state, volume.name) && state.hosts.has(volume.host))
     return {
       text: `${subject} is gone from ${host}`,
       steps: [

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { listVolumeSets } from '../../../src/policies/custody/archives/volume-sets.ts'
+import { listStoredCopies } from '../../../src/scheduler/custody/stored-copies.ts'
 import { db, hostOf, listServing } from '../../scheduler/members/fixtures.ts'
 import { simulateCustody } from './simulated-custody.ts'
 
@@ -22,6 +23,21 @@ describe('the move of a member', () => {
     sim.move(mover.id)
     await untilMoved()
     assert.deepEqual([[...spare.data], sim.where('db/3')], [['data.2'], [other.id]])
+  })
+
+  test('leaves old data that never takes its place', async () => {
+    const { sim, mover, other, spare, untilMoved } = await start()
+    sim.move(mover.id)
+    await untilMoved()
+    await sim.run(5_000)
+    spare.kill()
+    await sim.run(15_000)
+    assert.deepEqual(sim.having('superseded'), [mover.id])
+    assert.deepEqual(listStoredCopies(other.view!.state), [])
+    // The simulated members do not fill each other.
+    sim.ledger.acknowledged.delete('data.2')
+    sim.removeHost(spare.id, other.id)
+    await sim.until(() => sim.where('db/2').includes(mover.id))
   })
 
   test('is refused while another is away, unless an outage is allowed', async () => {

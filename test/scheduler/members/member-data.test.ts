@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { printMoves } from '../../../src/operations/hosts/follow-moves.ts'
 import { listUnready } from '../../../src/operations/hosts/lost/await-recovery.ts'
 import { planRemoval } from '../../../src/operations/hosts/lost/plan-removal.ts'
+import { listMovableVolumes } from '../../../src/operations/volumes/move-service.ts'
 import { findRisks } from '../../../src/policies/risks/find-risks.ts'
 import { deleteServices, scaleServices } from '../../../src/scheduler/desired-state.ts'
 import { updateHostSpec } from '../../../src/scheduler/host-spec.ts'
+import { simulate } from '../../../src/scheduler/simulate.ts'
 import { forgetVolumes } from '../../../src/scheduler/volumes/volume-edits.ts'
 import { findServiceFaults } from '../../../src/views/diagnosis/service-faults.ts'
 import { toPlacementView } from '../../../src/views/placement-view.ts'
@@ -97,6 +100,14 @@ describe('the data of members', () => {
     sim.run(5_000)
     assert.deepEqual(listFounding(sim).toSorted(), [false, false, true])
     assert.equal([...sim.host('h1').containers.values()][0]?.isFounding, true)
+  })
+
+  test('goes along with a drain --with-data only if a host is free', () => {
+    const countMoves = (hosts: number) => {
+      const sim = withMembers(hosts)
+      return listMovableVolumes(factsOn(sim, 'h1').placement, hostOf(sim, 1).id).length
+    }
+    assert.deepEqual([3, 4].map(countMoves), [0, 1])
   })
 
   test('stays with a lost host until that is removed', () => {
@@ -207,6 +218,22 @@ describe('the reports on members', () => {
     sim.host('h2').kill()
     sim.run(20_000)
     assert.match(`${faultsOn(sim)}`, /^critical: shop\/db is down: it has 1 of 3 members ready/)
+  })
+
+  test('say whether the service would go on without some hosts', () => {
+    const view = withMembers().host('h1').view!
+    const lastLine = (...dead: string[]) => {
+      const lines: string[] = []
+      const context = { out: { line: (text: string) => lines.push(text) }, engine: {} }
+      printMoves(
+        toPlacementView(view, 0),
+        toPlacementView(simulate(view, { dead }), 0),
+        context as never,
+      )
+      return lines.at(-1)
+    }
+    assert.equal(lastLine('h2'), 'shop/db goes on with 2 of 3 members; it needs 2')
+    assert.equal(lastLine('h2', 'h3'), 'shop/db is down with 1 of 3 members; it needs 2')
   })
 
   test('name a service that needs all its members as a risk', () => {

@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { assignLinkAddresses } from '../../../src/network/topology/link-addresses.ts'
+import { planProxy, planReplicaBackends } from '../../../src/network/topology/proxy-routes.ts'
 import { selectBackends } from '../../../src/network/topology/select-endpoints.ts'
+import { describeServiceState } from '../../../src/operations/progress/service-state.ts'
 import { on, topologyOf } from '../addresses/fixtures.ts'
 import { serviceOn } from '../job-fixtures.ts'
 import type { Simulation } from '../simulation.ts'
@@ -21,11 +24,25 @@ describe('the name of a service with a primary', () => {
   test('leads nowhere while no replica passes, and up waits', () => {
     const sim = start()
     assert.deepEqual(listBackends(sim), ['', '', ''])
-    assert.equal(serviceOn(sim, 'h1', 'db').state, 'starting')
+    assert.match(describeServiceState(serviceOn(sim, 'h1', 'db')), /^waits for a replica to pass/)
     assert.equal(topologyOf(sim).services[0]?.hasPrimary, true)
     setPrimary(sim, 2)
     assert.deepEqual(listBackends(sim), ['2', '2', '2'])
     assert.equal(serviceOn(sim, 'h1', 'db').state, 'ready')
+  })
+
+  test('leads there from a node that asks any host, while each replica keeps its own route', () => {
+    const sim = start()
+    setPrimary(sim, 2)
+    const topology = topologyOf(sim, hostOf(sim, 1).id)
+    const links = assignLinkAddresses(topology)
+    const services = [{ project: 'shop', name: 'db', names: [], routed: topology.services[0] }]
+    const [route] = planProxy(services, { 'db.shop': '172.30.0.9' }, links).routes
+    assert.deepEqual(
+      route?.service?.localBackends.map(({ ip }) => ip),
+      [links.ofService('shop/db')],
+    )
+    assert.equal([...planReplicaBackends(services, links).values()].flat().length, 1)
   })
 
   test('leads to the later of two, although the clock of its host is behind', () => {
