@@ -40,6 +40,8 @@ services:
     networks: [etcd]
     init: true
     restart: always
+    stop_grace_period: 30s
+    pre_stop: [{ command: await-hand-over }]
     healthcheck:
       test: [CMD, etcdctl, endpoint, health]
       interval: 5s

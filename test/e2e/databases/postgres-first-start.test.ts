@@ -112,9 +112,16 @@ describe('the first start of the PostgreSQL recipe', () => {
     await members.untilReady(...DBS)
   })
 
+  test('an image of another major version leaves the data alone', async () => {
+    await members.kill('db-1')
+    await members.start(['db-1'], ['-e', 'PG_MAJOR=99'])
+    assert.equal(await docker('wait', members.container('db-1')), '1')
+    assert.match(await members.logs('db-1'), /^start-db: the data is of PostgreSQL 17, .* has 99.*\n$/)
+  })
+
   test('a second container never runs on the same volume', async () => {
     for (const [service, member] of [
-      ['db', 'db-1'],
+      ['db', 'db-2'],
       ['etcd', 'etcd-1'],
     ] as const) {
       const name = members.container(`second-${service}`)

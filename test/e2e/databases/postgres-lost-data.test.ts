@@ -35,12 +35,24 @@ describe('PostgreSQL fills members that have lost their data', { skip: noLab() }
     await app.boot(dead)
     await wipeHost(dead)
     await dead.docker('network', 'prune', '-f')
-    await untilMatch(async () => (await app.trySerfnode('host', 'ls')).stdout, /\bdown\b/)
+    await untilMatch(async () => (await app.trySerfnode('host', 'ls')).stdout, /unreachable/)
     await app.measure('host rm --replace', others, async () => {
       await app.serfnode('host', 'rm', dead.name, '--replace', dead.address, '--yes')
       await app.untilWhole()
     })
     await app.assertNothingLost()
+  })
+
+  test('a standby runs clients against the primary, and takes a new copy when asked', async () => {
+    const [standby] = app.except(await findPrimary(app)) as [LabHost]
+    const member = await memberOn(standby, 'db')
+    const ask = ['on-primary', 'psql', '-Atc', 'select pg_is_in_recovery()']
+    assert.equal((await app.trySerfnode('exec', member, ...ask)).stdout, 'f\n')
+    await app.serfnode('exec', member, 'touch', '/data/postgres/old-copy')
+    const name = await app.containerOn(standby, 'db')
+    await app.serfnode('exec', 'db', 'patronictl', 'reinit', '--force', 'db', name)
+    await untilMatch(() => app.serfnode('exec', member, 'ls', '/data/postgres'), /^(?!.*old-copy).*standby\.signal/s)
+    await app.untilWhole()
   })
 
   test('two wiped hosts found no empty database, and the commands in the log recover it', async () => {

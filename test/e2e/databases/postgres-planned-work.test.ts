@@ -7,6 +7,7 @@ import type { LabHost } from '../../support/lab/host.ts'
 import { findPrimary, POSTGRES, readTimeline } from '../../support/lab/postgres-recipe.ts'
 import {
   openReplicatedDatabase,
+  PROJECT,
   type ReplicatedDatabase,
 } from '../../support/lab/replicated-database.ts'
 import { noLab } from '../../support/lab/requirements.ts'
@@ -64,9 +65,14 @@ describe('PostgreSQL grows from one host, and is updated and drained', { skip: n
     }
   })
 
-  test('a rolling update of db and etcd moves the primary once', async () => {
+  test('a rolling update of db and etcd, with new passwords, moves the primary once', async () => {
     const timeline = await readTimeline(app)
     await writeRevision('two')
+    for (const role of ['replication', 'rewind']) {
+      await app.sql(`alter role patroni_${role} password 'new';`)
+      const line = `PATRONI_${role.toUpperCase()}_PASSWORD=new`
+      await app.laptop.exec(['sh', '-c', `echo ${line} >>${PROJECT}/.env`])
+    }
     await app.measure('a rolling update', app.servers, async () => {
       await app.serfnode('up')
       await app.untilWhole()
@@ -90,7 +96,7 @@ describe('PostgreSQL grows from one host, and is updated and drained', { skip: n
     const [down] = app.except(await findPrimary(app)) as [LabHost]
     const others = app.except(down)
     await app.lab.kill(down.name)
-    await untilMatch(async () => (await app.trySerfnode('host', 'ls')).stdout, /\bdown\b/)
+    await untilMatch(async () => (await app.trySerfnode('host', 'ls')).stdout, /unreachable/)
     await app.writeProject({
       db: { environment: { REVISION: 'three' } },
       etcd: { environment: { REVISION: 'two' } },

@@ -79,7 +79,7 @@ const projectFile = (adapter: DatabaseAdapter, changes: ServiceChanges) => {
   return { name: 'shop', include: [`${adapter.recipe}/compose.yaml`], services }
 }
 
-const LOGS = `for name in $(docker ps -a --format '{{.Names}}' --filter name=^/shop-); do
+const LOGS = `for name in $(docker ps -a --format '{{.Names}}' --filter 'name=^/(shop-(db|etcd)|serfnode-host)'); do
   echo "--- $name on $(hostname)"; docker logs -t --tail 60 "$name" 2>&1 | cut -c12-19,31-300; done`
 
 const readLogs = async (server: LabHost): Promise<string> =>
