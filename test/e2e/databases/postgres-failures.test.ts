@@ -2,13 +2,13 @@
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
+import { untilEqual } from '../../support/eventually.ts'
 import { findPrimary, POSTGRES, sqlInMember } from '../../support/lab/postgres-recipe.ts'
 import {
   openReplicatedDatabase,
   type ReplicatedDatabase,
 } from '../../support/lab/replicated-database.ts'
 import { noLab } from '../../support/lab/requirements.ts'
-import { untilEqual } from '../../support/eventually.ts'
 
 describe('PostgreSQL loses no acknowledged write when hosts fail', { skip: noLab() }, () => {
   let app: ReplicatedDatabase

@@ -116,7 +116,10 @@ describe('the first start of the PostgreSQL recipe', () => {
     await members.kill('db-1')
     await members.start(['db-1'], ['-e', 'PG_MAJOR=99'])
     assert.equal(await docker('wait', members.container('db-1')), '1')
-    assert.match(await members.logs('db-1'), /^start-db: the data is of PostgreSQL 17, .* has 99.*\n$/)
+    assert.match(
+      await members.logs('db-1'),
+      /^start-db: the data is of PostgreSQL 17, .* has 99.*\n$/,
+    )
   })
 
   test('a second container never runs on the same volume', async () => {

@@ -15,7 +15,8 @@ import {
 import { noLab } from '../../support/lab/requirements.ts'
 import { realCompose } from '../../support/real-compose.ts'
 
-const commandsOf = (heading: string): string => snippet('data/replicated-databases.md', heading, 'sh')
+const commandsOf = (heading: string): string =>
+  snippet('data/replicated-databases.md', heading, 'sh')
 
 const SINGLE_DATABASE = {
   name: 'shop',
@@ -23,7 +24,8 @@ const SINGLE_DATABASE = {
     db: {
       image: recipeImage(POSTGRES, 'db'),
       user: 'postgres',
-      command: 'sh -c "initdb -A trust -D /var/lib/postgresql/old && exec postgres -D /var/lib/postgresql/old"',
+      command:
+        'sh -c "initdb -A trust -D /var/lib/postgresql/old && exec postgres -D /var/lib/postgresql/old"',
       volumes: ['data:/var/lib/postgresql'],
       healthcheck: { test: 'pg_isready -h localhost', interval: '2s', start_period: '5m' },
     },

@@ -51,7 +51,10 @@ describe('PostgreSQL fills members that have lost their data', { skip: noLab() }
     await app.serfnode('exec', member, 'touch', '/data/postgres/old-copy')
     const name = await app.containerOn(standby, 'db')
     await app.serfnode('exec', 'db', 'patronictl', 'reinit', '--force', 'db', name)
-    await untilMatch(() => app.serfnode('exec', member, 'ls', '/data/postgres'), /^(?!.*old-copy).*standby\.signal/s)
+    await untilMatch(
+      () => app.serfnode('exec', member, 'ls', '/data/postgres'),
+      /^(?!.*old-copy).*standby\.signal/s,
+    )
     await app.untilWhole()
   })
 

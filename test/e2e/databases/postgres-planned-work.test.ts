@@ -22,7 +22,9 @@ describe('PostgreSQL grows from one host, and is updated and drained', { skip: n
     server.tryExec(['docker', 'exec', await app.containerOn(server, service), ...line])
   const readRevisions = (servers: readonly LabHost[]) =>
     Promise.all(
-      servers.map(async (server) => (await runIn(server, 'db', 'printenv', 'REVISION')).stdout.trim()),
+      servers.map(async (server) =>
+        (await runIn(server, 'db', 'printenv', 'REVISION')).stdout.trim(),
+      ),
     )
 
   before(async () => {
