@@ -3,6 +3,7 @@
 scope: db
 etcd3: { hosts: "etcd:2379" }
 restapi: { listen: "0.0.0.0:8008" }
+watchdog: { mode: "off" }
 postgresql:
   listen: 0.0.0.0:5432
   data_dir: /data/postgres
