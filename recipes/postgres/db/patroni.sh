@@ -5,7 +5,7 @@
 . member.sh
 
 # Prints Patroni's status of the member $1 as JSON, or nothing if it does not answer.
-status_of() { curl -s --noproxy '*' -m 2 "http://$1:8008/patroni" || true; }
+status_of() { curl -s --noproxy '*' -m 10 "http://$1:8008/patroni" || true; }
 
 # Prints primary, replica, uninitialized (it has no data) or another role; nothing without an answer.
 role_of() { status_of "$1" | jq -r .role; }
