@@ -32,7 +32,13 @@ export const openMariadbMembers = async (name: string) => {
       mkdirSync(folder, { recursive: true })
       const lines = [`MEMBER_NUMBER=${member}`, 'MEMBERS="db-1 db-2 db-3"', `FOUNDING=${founding}`]
       writeFileSync(join(folder, 'member'), lines.map((line) => `SERFNODE_${line}\n`).join(''))
-      await run(member, [...ACCOUNTS, '-e', `SERFNODE_MEMBER=db-${member}`, '-v', `${folder}:/etc/serfnode:ro`])
+      await run(member, [
+        ...ACCOUNTS,
+        '-e',
+        `SERFNODE_MEMBER=db-${member}`,
+        '-v',
+        `${folder}:/etc/serfnode:ro`,
+      ])
     }
   }
   const exec = (member: number, ...line: string[]) =>

@@ -20,7 +20,18 @@ describe('a dump of the MariaDB recipe', { skip: noLab() }, () => {
   let app: ReplicatedDatabase
 
   const shell = (line: string) =>
-    app.laptop.exec(['env', '-u', 'DOCKER_HOST', '-C', PROJECT, 'HOME=/srv/home/root', 'TMPDIR=/srv', 'sh', '-c', line])
+    app.laptop.exec([
+      'env',
+      '-u',
+      'DOCKER_HOST',
+      '-C',
+      PROJECT,
+      'HOME=/srv/home/root',
+      'TMPDIR=/srv',
+      'sh',
+      '-c',
+      line,
+    ])
   const runFromPage = (command: RegExp) => {
     const line = PAGE.split('\n').find((each) => command.test(each))
     assert.ok(line, `the page has no ${command}`)
@@ -36,7 +47,17 @@ describe('a dump of the MariaDB recipe', { skip: noLab() }, () => {
   after(() => app?.close())
 
   test('can be made by a job, through db', async () => {
-    const line = ['mariadb-dump', '-h', 'db', '-u', 'app', '--single-transaction', '--routines', '--events', 'app']
+    const line = [
+      'mariadb-dump',
+      '-h',
+      'db',
+      '-u',
+      'app',
+      '--single-transaction',
+      '--routines',
+      '--events',
+      'app',
+    ]
     assert.match(await app.serfnode('exec', '-T', 'client', ...line), /INSERT INTO `entries`/)
   })
 

@@ -111,6 +111,28 @@ describe('the first start of the MariaDB recipe', () => {
     assert.equal(await sql('select name from steps order by id'), 'sql\ngz\nsourced\nrun')
   })
 
+  test('takes a password as a hash, and can keep root to its own container', async () => {
+    const hash = await sql("select password('hashed')")
+    const variables = [
+      'USER=owner',
+      `PASSWORD_HASH=${hash}`,
+      'RANDOM_ROOT_PASSWORD=1',
+      'ROOT_HOST=localhost',
+      'INITDB_SKIP_TZINFO=1',
+    ]
+    await members.run(
+      3,
+      variables.flatMap((variable) => ['-e', `MARIADB_${variable}`]),
+    )
+    await members.untilReady(3)
+    const accounts =
+      "select concat(user, '@', host, password = password('hashed')) from user where user in ('root', 'owner') order by 1"
+    assert.equal(
+      await members.sql(3, `${accounts}; select count(*) from time_zone`, 'mysql'),
+      'owner@%1\nroot@localhost0\n0',
+    )
+  })
+
   test('refuses the files of another major version, and of a single server', async () => {
     await members.exec(1, 'sh', '-c', 'echo 10.11 >/data/version')
     await members.kill(1)
