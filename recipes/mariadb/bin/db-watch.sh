@@ -71,8 +71,11 @@ observe() {
 stop_server() {
   trap '' TERM INT
   publish busy
-  kill "$server"
-  wait "$server"
+  # A server that waits for a copy ignores the signal. When the copy fails, it leaves its group in order.
+  while kill "$server" 2>/dev/null; do
+    [ ! -e /data/db/sst_in_progress ] || pkill -x socat
+    sleep 1
+  done
   exit "$1"
 }
 

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { docker } from '../../support/docker.ts'
-import { untilEqual, untilMatch } from '../../support/eventually.ts'
+import { untilEqual } from '../../support/eventually.ts'
 import { type MariadbMembers, openMariadbMembers } from '../../support/mariadb-members.ts'
 
 describe('the MariaDB recipe starts from no member that may lack commits', () => {
@@ -74,9 +74,18 @@ describe('the MariaDB recipe starts from no member that may lack commits', () =>
     await insert(1, 'd')
   })
 
+  test('a member that is stopped during a copy does not take the writer with it', async () => {
+    await members.untilLogged(2, /Proceeding with SST/)
+    await docker('stop', '-t', '120', members.container(2))
+    assert.equal(await docker('wait', members.container(2)), '0')
+    await members.kill(2)
+    await members.sql(1, 'create table written (id int)')
+  })
+
   test('a power cut during a copy needs no help', async () => {
-    await untilMatch(async () => (await members.exec(2, 'ls', '/data')).stdout, /copying/)
-    assert.match(await members.state(1), /writer/)
+    await members.start([2])
+    await members.untilLogged(2, /Proceeding with SST/)
+    assert.equal(await members.state(1), 'writer')
     await members.kill(1, 2)
     await members.start([1, 2])
     await members.untilReady(1, 2)
