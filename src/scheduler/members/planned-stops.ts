@@ -1,7 +1,7 @@
 // When a ready member may stop for an update, a drain, a move or a user's request. What a host knows of
 // the others may be seconds old, so it does not count them, but asks: it puts a request into its claim,
 // and stops the member once enough ready members have answered, in their claims, that they stay.
-// Requests are served in the order of their times, so two members never stay for each other.
+// Requests are served in the order of their times, so a member never stops after it has agreed to stay.
 
 import { usesVolume } from '../custody/handovers.ts'
 import { createDependencyChecker } from '../dependencies.ts'
@@ -66,9 +66,7 @@ const negotiate = (
   const others = listMembers(view, slot.serviceKey).filter((other) => other !== slot)
   // Later than every request for which this member may have agreed to stay, whatever the clocks say.
   const later = Math.max(clock, ...others.map((other) => (requestTime(other) ?? 0) + 1))
-  const staysFor = others
-    .filter((other) => requestTime(slot) === undefined || hasAskedEarlier(other, slot))
-    .flatMap((other) => requestId(other) ?? [])
+  const staysFor = others.flatMap((other) => requestId(other) ?? [])
   return {
     ...(asks && { stopRequest: requestTime(slot) ?? later }),
     ...(staysFor.length > 0 && { staysFor }),

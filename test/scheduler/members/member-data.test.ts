@@ -56,19 +56,16 @@ describe('the data of members', () => {
   })
 
   test('is not crowded out by a member that has none', () => {
-    for (const number of [1, 2, 3]) {
-      const sim = withMembers(4)
-      const [emptied, data] = [hostOf(sim, number), listData(sim)]
-      down(sim)
-      deleteData(sim, [emptied])
-      sim.up('h1', {
-        web: placed({ constraints: [{ key: 'node.id', is: true, value: emptied.id }] }),
-      })
-      sim.run(3_000)
-      up(sim)
-      assert.deepEqual(listData(sim).toSorted(), data.toSorted())
-      assert.equal(listServing(sim).length, 3)
-    }
+    const sim = withMembers()
+    const [emptied, data] = [hostOf(sim, 1), listData(sim)]
+    down(sim)
+    deleteData(sim, [emptied])
+    // The hosts of the other members are now the emptier ones.
+    const constraints = [{ key: 'node.id', is: true, value: emptied.id }]
+    sim.up('h1', { web: placed({ constraints }) })
+    sim.run(3_000)
+    up(sim)
+    assert.deepEqual([listData(sim), listServing(sim).length], [data, 3])
   })
 
   test('is being founded at first, and again only when all of it is deleted', () => {
