@@ -45,7 +45,7 @@ describe('the MariaDB recipe loses no acknowledged write in an outage', { skip: 
     const writer = await findWriter(app)
     let cutAt = 0
     await app.measure(`the writer's host is cut off`, app.except(writer), async () => {
-      await app.lab.cut({ host: writer.name })
+      await app.lab.cut({ host: writer.name, how: 'link' })
       cutAt = Date.now()
     })
     const readLog = async () =>
