@@ -17,7 +17,7 @@ describe('PostgreSQL fills members that have lost their data', { skip: noLab() }
 
   /** `db.2`, for the member on a server. */
   const memberOn = async (server: LabHost, service: string): Promise<string> =>
-    `${service}.${(await app.containerOn(server, service)).at(-1)}`
+    `${service}.${(await untilMatch(() => app.containerOn(server, service), /\d$/)).at(-1)}`
   const untilLogged = (service: string, line: RegExp) =>
     untilMatch(async () => (await app.trySerfnode('logs', '--tail', '300', service)).output, line)
 
