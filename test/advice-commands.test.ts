@@ -25,6 +25,7 @@ const EXEMPT = {
   'agent/node/state-files.ts': "the node's log",
   'runtime/reconciler/status-log.ts': "the node's log",
   'cli/commands/inspect/open.ts': "a line for the host's own shell",
+  'cli/commands/node/init.ts': 'the command addresses no cluster',
 }
 
 const NOT_ADVICE = [
