@@ -26,7 +26,7 @@ services:
     pre_stop: [{ command: hand-over }]
     # The start period covers the first-start scripts, and the copy that fills a new member.
     healthcheck:
-      { test: [CMD, is-ready], interval: 3s, timeout: 5s, start_period: 1h, start_interval: 2s }
+      { test: [CMD, is-ready], interval: 3s, timeout: 10s, start_period: 1h, start_interval: 2s }
     x-serfnode:
       members: true
       primary: { http: ":8008/primary" }
