@@ -1,5 +1,5 @@
 # MariaDB with Galera: one member on each of three hosts. Apps connect to db:3306.
-# The manual is docs/reference/mariadb-recipe.md of Serfnode.
+# The guide is docs/data/mariadb.md of Serfnode.
 services:
   db:
     build: .

@@ -1,5 +1,5 @@
 // @test tier=slow needs=docker
-// The commands of docs/reference/mariadb-recipe.md that move data by a dump.
+// The commands of docs/data/mariadb.md that move data by a dump.
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
@@ -14,7 +14,7 @@ import {
 } from '../../support/lab/replicated-database.ts'
 import { noLab } from '../../support/lab/requirements.ts'
 
-const PAGE = readFileSync(join(ROOT, 'docs/reference/mariadb-recipe.md'), 'utf8')
+const PAGE = readFileSync(join(ROOT, 'docs/data/mariadb.md'), 'utf8')
 
 describe('a dump of the MariaDB recipe', { skip: noLab() }, () => {
   let app: ReplicatedDatabase

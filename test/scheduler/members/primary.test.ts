@@ -36,7 +36,7 @@ describe('the name of a service with a primary', () => {
     setPrimary(sim, 2)
     const topology = topologyOf(sim, hostOf(sim, 1).id)
     const links = assignLinkAddresses(topology)
-    const services = [{ project: 'shop', name: 'db', names: [], routed: topology.services[0] }]
+    const services = [{ project: 'shop', name: 'db', names: [], routed: topology.services[0]! }]
     const [route] = planProxy(services, { 'db.shop': '172.30.0.9' }, links).routes
     assert.deepEqual(
       route?.service?.localBackends.map(({ ip }) => ip),
