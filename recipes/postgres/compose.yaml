@@ -45,7 +45,7 @@ services:
     healthcheck:
       test: [CMD, etcdctl, endpoint, health]
       interval: 5s
-      start_period: 5m
+      start_period: 1h
       start_interval: 2s
     x-serfnode:
       members: true

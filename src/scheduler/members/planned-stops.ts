@@ -11,11 +11,19 @@ import type { ClusterView } from '../view.ts'
 import { findPrimary } from './primary.ts'
 import { isAbsent, isDrainedOff, isServing, listMembers, neededOthers } from './ready-members.ts'
 
-/** After a node's restart, its first reports call a member unready that has been ready all along. */
+/**
+ * After a node's restart, its first reports call a member unready that has been ready all along. And a
+ * primary gets all connections, even while it is too busy for its health check.
+ */
 export const seemsReady = ({ owner }: Slot): boolean => {
-  const { serves, wasReady, status } = owner?.claim.report ?? {}
+  const { serves, wasReady, isPrimary, status } = owner?.claim.report ?? {}
   if (!serves || status?.state !== 'running') return false
-  return serves === 'ready' || wasReady === true || status.health?.status === 'healthy'
+  return (
+    serves === 'ready' ||
+    wasReady === true ||
+    isPrimary === true ||
+    status.health?.status === 'healthy'
+  )
 }
 
 /** Whether the member can stop now and leave its service working. An unready one always can. */

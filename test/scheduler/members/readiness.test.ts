@@ -16,16 +16,17 @@ describe('a member', () => {
     return { ...slot, owner: { ...slot.owner!, claim: { ...claim, report } } }
   }
 
-  test('that a new node has yet to see ready does not stop unasked', () => {
+  test('that a new node has yet to see ready, or an unhealthy primary, does not stop unasked', () => {
     const unready = { isReady: false, serves: 'runs' }
     const slots = [
       reporting(unready),
       reporting({ ...unready, wasReady: true }),
+      reporting({ ...unready, isPrimary: true }),
       reporting(unready, { health: { status: 'healthy' } }),
     ]
     assert.deepEqual(
       slots.map((slot) => mayStop(slot, view)),
-      [true, false, false],
+      [true, false, false, false],
     )
   })
 
