@@ -12,13 +12,16 @@ wait_because() {
   sleep 1
 }
 
-# Sets me, number, members, others and founding. Serfnode may rewrite its file at any time.
+# Sets me, number, members, others and founding. While Serfnode rewrites its file, that is missing or incomplete.
 # Under plain Docker Compose there is no file, and the service $1 has one member.
 # shellcheck disable=SC2034 # The callers use the variables.
 read_members() {
-  local SERFNODE_MEMBER=$1 SERFNODE_MEMBERS=$1 SERFNODE_MEMBER_NUMBER=1 SERFNODE_FOUNDING=true name
-  # shellcheck source=/dev/null
-  [ ! -e /etc/serfnode/member ] || . /etc/serfnode/member
+  local text='' name
+  if [ -n "${SERFNODE_MEMBER:-}" ] || [ -e /etc/serfnode/member ]; then
+    until text=$(cat /etc/serfnode/member) && [[ $text =~ SERFNODE_FOUNDING=(true|false) ]]; do sleep 0.5; done
+  fi
+  local SERFNODE_MEMBER=$1 SERFNODE_MEMBERS=$1 SERFNODE_MEMBER_NUMBER=1 SERFNODE_FOUNDING=true
+  eval "$text"
   me=$SERFNODE_MEMBER number=$SERFNODE_MEMBER_NUMBER founding=$SERFNODE_FOUNDING
   read -ra members <<<"$SERFNODE_MEMBERS"
   others=()
