@@ -117,7 +117,7 @@ const findOutage = (
 const describeReady = ({ members_needed }: ServiceView, ready: number, total: number): string =>
   members_needed === undefined
     ? `${ready} of ${total} replicas ready`
-    : `${ready} of ${total} members ready, and needs ${members_needed}`
+    : `${ready} of ${total} members ready (${members_needed} needed)`
 
 /** Undefined if it works, is on its way, or has been stopped by a user. */
 const findFailing = (

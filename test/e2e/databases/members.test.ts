@@ -194,7 +194,7 @@ describe('a service with members', { skip: noLab() }, () => {
   test('outlives a host, whose member starts empty elsewhere once the host is removed', async () => {
     await lab.kill('h4')
     await eventually(async () =>
-      assert.match(await run(h1, 'alerts', '--json'), /has 2 of 3 members ready, and needs 2/),
+      assert.match(await run(h1, 'alerts', '--json'), /has 2 of 3 members ready \(2 needed\)/),
     )
     await untilPrimary(2, ['h1'])
     assert.match(

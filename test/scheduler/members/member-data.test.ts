@@ -210,7 +210,7 @@ describe('the reports on members', () => {
     assert.deepEqual([faultsOn(sim), risksOn(sim)], [[], []])
     sim.host('h3').kill()
     sim.run(20_000)
-    assert.match(`${faultsOn(sim)}`, /^warning: shop\/db has 2 of 3 members ready, and needs 2: /)
+    assert.match(`${faultsOn(sim)}`, /^warning: shop\/db has 2 of 3 members ready \(2 needed\): /)
     assert.deepEqual(risksOn(sim).sort(), ['h1 unready-member', 'h2 unready-member'])
     sim.host('h2').kill()
     sim.run(20_000)
