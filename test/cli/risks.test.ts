@@ -66,6 +66,7 @@ describe('the report of what would not survive', () => {
     const { succeed } = await openHost(t, [newer])
     assert.deepEqual(JSON.parse(await succeed('what-if --json')), {
       hosts: 2,
+      outages: [],
       risks: [
         {
           ...newer,

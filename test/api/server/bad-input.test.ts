@@ -109,7 +109,7 @@ describe('bad input', () => {
       '/v1/hosts/h1',
       [],
       'json',
-      'expected an object with drained, labels, forget, leaving, identity',
+      'expected an object with drained, allow_outage, labels, forget, leaving, identity',
     ],
     ['/v1/hosts/h1', { drained: 'yes' }, 'payload', 'drained: expected boolean'],
     ['/v1/kv', { key: 'a', value: 1 }, 'payload', 'value: expected string'],

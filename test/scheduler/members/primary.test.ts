@@ -39,7 +39,7 @@ describe('the name of a service with a primary', () => {
     const services = [{ project: 'shop', name: 'db', names: [], routed: topology.services[0]! }]
     const [route] = planProxy(services, { 'db.shop': '172.30.0.9' }, links).routes
     assert.deepEqual(
-      route?.service?.localBackends.map(({ ip }) => ip),
+      route?.service?.localBackends?.map(({ ip }) => ip),
       [links.ofService('shop/db')],
     )
     assert.equal([...planReplicaBackends(services, links).values()].flat().length, 1)
