@@ -59,6 +59,8 @@ export const buildRelease = async (commit: string, image: string): Promise<Relea
     await run(process.execPath, ['--import', 'tsx', '-e', BUNDLE], root)
     // The first release has no dashboard.
     await mkdir(join(root, 'dist/page'), { recursive: true })
+    // 1.9.4 and older have no recipes.
+    await mkdir(join(root, 'recipes'), { recursive: true })
     // 1.1.0 and older lack this file.
     await appendFile(join(root, 'dist/THIRD-PARTY-LICENSES'), '')
     const control = { note: () => {}, signal: AbortSignal.timeout(STEP_MS) }
