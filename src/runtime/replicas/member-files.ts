@@ -10,10 +10,8 @@ import type { RuntimeDocker } from '../docker.ts'
 import { updateContainerFiles } from '../files/container-files.ts'
 import type { HostAssignments } from './assignments.ts'
 import type { DesiredReplicas } from './pass-types.ts'
+import { replicaName } from './replica-container.ts'
 import type { Replica } from './rollout.ts'
-
-const memberName = ({ project, service }: Replica, number: number): string =>
-  `${project}-${service}-${number}`
 
 /** Gives a member its own volumes, and its name and number as variables. */
 export const asMember = (body: ContainerCreate, replica: Replica): ContainerCreate => {
@@ -27,14 +25,16 @@ export const asMember = (body: ContainerCreate, replica: Replica): ContainerCrea
 }
 
 const describeIdentity = (replica: Replica): string[] => [
-  `SERFNODE_MEMBER=${memberName(replica, replica.number)}`,
+  `SERFNODE_MEMBER=${replicaName(replica)}`,
   `SERFNODE_MEMBER_NUMBER=${replica.number}`,
 ]
 
 /** The names of projects and services need no quoting in a shell. */
 const describeMember = (replica: Replica, assignments: HostAssignments): string => {
   const { project, service, spec } = replica
-  const names = Array.from({ length: spec.replicas }, (_, index) => memberName(replica, index + 1))
+  const names = Array.from({ length: spec.replicas }, (_, index) =>
+    replicaName({ ...replica, number: index + 1 }),
+  )
   const lines = [
     ...describeIdentity(replica),
     `SERFNODE_MEMBERS="${names.join(' ')}"`,
