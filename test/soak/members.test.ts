@@ -7,25 +7,25 @@ import {
   findMisplacedMembers,
 } from '../support/soak/invariants/members.ts'
 
-const life = (member: number, changes = {}) => ({
+const lifetime = (member: number, changes = {}) => ({
   ...{ program: 'member', host: `h${member}`, container: 'c', release: 0, build: 0 },
   ...{ member, from: member, to: 100_000, ...changes },
 })
 
 describe("the soak test's invariants on members", () => {
   test('find a planned stop beside a member that is dead or stopping', () => {
-    const stopped = life(1, { leftAt: 50_000, to: 50_100 })
-    assert.deepEqual(findCostlyStops([stopped, life(2), life(3)]), [])
+    const stopped = lifetime(1, { leftAt: 50_000, to: 50_100 })
+    assert.deepEqual(findCostlyStops([stopped, lifetime(2), lifetime(3)]), [])
     for (const changes of [{ to: 40_000 }, { leftAt: 49_900 }, { from: 51_000 }])
       assert.match(
-        `${findCostlyStops([stopped, life(2), life(3, changes)])}`,
+        `${findCostlyStops([stopped, lifetime(2), lifetime(3, changes)])}`,
         /member 1 was stopped on h1 at 00:00:50.000, beside 1 others/,
       )
   })
 
   test('find a second founder', () => {
-    assert.deepEqual(findLateFounders([life(2), life(1, { isFounding: true })]), [])
-    assert.equal(findLateFounders([life(1), life(2, { isFounding: true })]).length, 1)
+    assert.deepEqual(findLateFounders([lifetime(2), lifetime(1, { isFounding: true })]), [])
+    assert.equal(findLateFounders([lifetime(1), lifetime(2, { isFounding: true })]).length, 1)
   })
 
   test('want each member once, on a host of its own', () => {

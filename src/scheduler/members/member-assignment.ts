@@ -1,4 +1,5 @@
-// What a host's reconciler is told about its member of a service.
+// Adjusts a host's assignment for a service with members: whether the local member runs, may be
+// updated, and may create the service's data.
 
 import type { ServiceAssignment } from '../../runtime/replicas/assignments.ts'
 import { isStopped, type Slot } from '../slots.ts'

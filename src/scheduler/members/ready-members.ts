@@ -25,7 +25,10 @@ export const isServing = ({ owner }: Slot, view: MemberView): boolean => {
 export const isDrainedOff = ({ owner, service: { spec } }: Slot, state: ClusterState): boolean =>
   spec.members !== undefined && spec.replicas > 1 && isDrained(state, owner?.host ?? '')
 
-/** Its container has an endpoint until it has exited, and a report only until it is told to. */
+/**
+ * Whether a member on a drained host is still running. Its report ends when the host decides to stop it,
+ * so this also checks its network endpoint, which stays until the container has exited.
+ */
 export const isStoppingForDrain = (slot: Slot, state: ClusterState): boolean => {
   const { key, owner } = slot
   if (!owner || !isDrainedOff(slot, state)) return false
