@@ -26,6 +26,19 @@ export const listOtherMembers = ({ replicas }: PlacementView, volume: VolumeView
       volume.member && serviceOf(each) === serviceOf(volume) && each.number !== volume.member,
   )
 
+/** How many members the service of `member` has, and how many of them are ready and stay where they are. */
+export const countMembers = ({ replicas }: PlacementView, member: ReplicaView) => {
+  const members = replicas.filter((each) => serviceOf(each) === serviceOf(member))
+  const ready = members.filter((each) => each.ready && !each.stuck).length
+  return { total: members.length, ready, isEnough: ready >= (member.members_needed ?? Infinity) }
+}
+
+/** `shop/db goes on with 2 of 3 members; it needs 2`. */
+export const describeMembers = (placement: PlacementView, member: ReplicaView): string => {
+  const { total, ready, isEnough } = countMembers(placement, member)
+  return `${serviceOf(member)} ${isEnough ? 'goes on' : 'is down'} with ${ready} of ${total} members; it needs ${member.members_needed}`
+}
+
 /** The paths of a host that deployed services write to. */
 export const listDataFolders = (services: readonly ServiceView[], hostId: string): HostFolder[] =>
   services.flatMap(({ project, name, mounts = [] }) =>

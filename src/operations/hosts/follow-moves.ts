@@ -11,7 +11,7 @@ import {
   replicaReason,
 } from '../../views/text/replica-labels.ts'
 import type { StreamingContext } from '../context.ts'
-import { serviceOf } from './bound-to-host.ts'
+import { describeMembers } from './bound-to-host.ts'
 
 const MOVE_TIMEOUT_MS = 600_000
 
@@ -53,13 +53,6 @@ export const printMoves = (
   )
   for (const line of new Set(stuck.map((member) => describeMembers(after, member))))
     out.line(printable(line))
-}
-
-const describeMembers = ({ replicas }: PlacementView, member: ReplicaView): string => {
-  const members = replicas.filter((each) => serviceOf(each) === serviceOf(member))
-  const ready = members.filter((each) => each.ready && !each.stuck).length
-  const verdict = ready >= (member.members_needed ?? 0) ? 'goes on' : 'is down'
-  return `${serviceOf(member)} ${verdict} with ${ready} of ${members.length} members; it needs ${member.members_needed}`
 }
 
 /** `count` includes `replica`. It changes too often for output that cannot be rewritten. */

@@ -43,6 +43,21 @@ describe('the plan of leave', () => {
     assert.doesNotMatch(describeLeave({ ...plan, stopping: [] }, 'h1'), /stay|will stop/)
   })
 
+  test('says that a service goes on if it can spare its member', () => {
+    const describeFor = (isThirdReady: boolean) => {
+      const member = { members_needed: 2, unfit: { h2: 'has a member' } }
+      const replicas = [
+        replica('db', { ...member, ...held }),
+        replica('db', { ...member, number: 2, host: 'h2' }),
+        replica('db', { ...member, number: 3, host: 'h3', ready: isThirdReady }),
+      ]
+      const placement = placementWith({ replicas })
+      return describeLeave(planLeave({ placement, services: [] }, placement), 'h1')
+    }
+    assert.match(describeFor(true), /^shop\/db will go on without the member on h1; volumes/)
+    assert.match(describeFor(false), /^shop\/db will stop on h1/)
+  })
+
   test('on the last host stops its own services, and says that the data stays', () => {
     const describeFor = (replicas: object[]) => {
       const placement = placementWith({ hosts: hostsWith({}, LEFT), replicas })

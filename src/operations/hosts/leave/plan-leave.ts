@@ -6,6 +6,7 @@ import type { PlacementView, ReplicaView } from '../../../views/placement-view.t
 import { listCurrentVolumes } from '../../volumes/current-volumes.ts'
 import {
   type ClusterFacts,
+  countMembers,
   explainPin,
   isGlobalService,
   listDataFolders,
@@ -18,6 +19,8 @@ export type LeavePlan = {
   moving: string[]
   /** Those that no other host can take. */
   stopping: string[]
+  /** Those of `stopping` that lose only a member, and go on without it. */
+  spared?: string[]
   /** The volumes of lost hosts that have a copy here. */
   rescuable: string[]
 }
@@ -50,10 +53,12 @@ export const planLeave = (
     !explainPin(drained, replica, self) &&
     !folders.some(({ service }) => service === serviceOf(replica))
   const held = listHeldReplicas(drained)
+  const stopping = held.filter((replica) => !canMove(replica))
   return {
     isLast: false,
     moving: listServices(held.filter(canMove)),
-    stopping: listServices(held.filter((replica) => !canMove(replica))),
+    stopping: listServices(stopping),
+    spared: listServices(stopping.filter((replica) => countMembers(drained, replica).isEnough)),
     rescuable: listRescuable(placement, self),
   }
 }
@@ -69,22 +74,25 @@ const listRescuable = (placement: PlacementView, hostId: string): string[] => {
 
 /** Empty if the host can leave without any interruption. */
 export const describeLeave = (
-  { isLast, moving, stopping, rescuable }: LeavePlan,
+  { isLast, moving, stopping, spared = [], rescuable }: LeavePlan,
   name: string,
-): string =>
-  [
+): string => {
+  const down = stopping.filter((service) => !spared.includes(service))
+  return [
     isLast &&
       `${name} is the last host, so the cluster ends, with its secret, settings, shared values, releases and saved logs`,
     moving.length > 0 &&
       `${moving.join(', ')} will move to another host with all data, and stop briefly for that`,
-    stopping.length > 0 &&
-      `${stopping.join(', ')} will stop${isLast ? '' : ` on ${name}, and cannot move to another host`}`,
+    down.length > 0 &&
+      `${down.join(', ')} will stop${isLast ? '' : ` on ${name}, and cannot move to another host`}`,
+    spared.length > 0 && `${spared.join(', ')} will go on without the member on ${name}`,
     (isLast || stopping.length > 0) && `volumes and data folders stay on ${name}`,
     rescuable.length > 0 &&
       `the host of ${listVolumes({ volumes: rescuable })} has left or does not answer, and the copy on ${name} can then no longer be promoted`,
   ]
     .filter(Boolean)
     .join('; ')
+}
 
 /** The data without which a service might start empty, now or at a later `up`, if the host were removed. */
 export const listNeededData = ({ placement, services }: ClusterFacts, hostId: string): string[] => {
