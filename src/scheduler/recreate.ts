@@ -4,6 +4,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { stableHash } from '../lib/hash.ts'
 import type { ServiceSpec } from '../spec/service/service-spec.ts'
+import { withCapabilityConstraints } from '../spec/versions/capabilities.ts'
 import { withChangedCopies } from './mounted-paths.ts'
 import type { ServiceRecord } from './state.ts'
 import type { ClusterView } from './view.ts'
@@ -37,7 +38,8 @@ export const resolveSpec = (
 ): ServiceSpec => {
   if (!current || current.deleting) return requested
   const { spec } = current
-  if (!recreate && spec.replicas > 0) return keepContainers(spec, requested)
+  if (!recreate && spec.replicas > 0)
+    return withCapabilityConstraints(keepContainers(spec, requested), 'short-failover')
   // `restart` has given the containers other files than those from which the version was derived.
   const isSameConfig = [spec.version, spec.config_hash].includes(requested.version)
   if (isSameConfig && !isDeepStrictEqual(spec.files, requested.files)) {

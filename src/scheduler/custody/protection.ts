@@ -4,6 +4,7 @@
 import type { Table } from '../../cluster/store/table.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import type { StandbyPolicy } from '../../spec/service/standby.ts'
+import { withCapabilityConstraints } from '../../spec/versions/capabilities.ts'
 import { usesProtectionRecords } from '../legacy/custody/spec-protection.ts'
 import { updateRecord } from '../records/define-record.ts'
 import { protectionCodec } from '../records/kinds.ts'
@@ -64,7 +65,8 @@ export const withStandbyOf = (current: ServiceSpec, target: ServiceSpec): Servic
   const { standby: _, ...spec } = target
   const { standby, placement } = current
   const sharesVolume = placement.volumes.some((name) => spec.placement.volumes.includes(name))
-  return sharesVolume ? { ...spec, ...(standby && { standby }) } : target
+  if (!sharesVolume) return target
+  return standby ? withCapabilityConstraints({ ...spec, standby }, 'short-failover') : spec
 }
 
 /** The number of ways in which another host may take over: by `promote`, and by itself. */

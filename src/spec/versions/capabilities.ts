@@ -3,7 +3,7 @@
 // joins later stays away.
 import type { PlacementConstraint, ServiceSpec } from '../service/service-spec.ts'
 import { RELEASED_CAPABILITIES } from './legacy/released-capabilities.ts'
-import { listVersionedKeys, VERSIONED_KEYS } from './versioned-keys.ts'
+import { type Capability, listVersionedKeys, VERSIONED_KEYS } from './versioned-keys.ts'
 
 /** The engine label in a host's record with its version of Serfnode. */
 export const VERSION_LABEL = 'io.serfnode.version'
@@ -25,9 +25,11 @@ export const capabilityLabels = (): Record<string, string> =>
 export const advertisedCapabilities = (engineLabels: Readonly<Record<string, string>>): string[] =>
   Object.keys(engineLabels).flatMap((label) => stripPrefix(label, LABEL_PREFIX) ?? [])
 
-/** Adds a constraint for each capability that the spec needs. */
-export const withCapabilityConstraints = (spec: ServiceSpec): ServiceSpec => {
+/** Adds a constraint for each capability that the spec needs and lacks, or `only` for that one. */
+export const withCapabilityConstraints = (spec: ServiceSpec, only?: Capability): ServiceSpec => {
+  const present = spec.placement.constraints.map(constraintCapability)
   const needed = listVersionedKeys()
+    .filter(([name]) => name === (only ?? name) && !present.includes(name))
     .filter(([, { inService }]) => inService?.(spec))
     .map(([name]) => ({ key: `${CONSTRAINT_PREFIX}${name}`, is: true, value: 'true' }))
   const constraints = [...spec.placement.constraints, ...needed]

@@ -4,12 +4,16 @@ import {
   refuseNewerServiceKeys,
   refuseNewerSettings,
 } from '../../../src/operations/up/guards/newer-keys.ts'
+import { withStandbyOf } from '../../../src/scheduler/custody/protection.ts'
+import { resolveSpec } from '../../../src/scheduler/recreate.ts'
+import type { ServiceRecord } from '../../../src/scheduler/state.ts'
 import { withCapabilityConstraints } from '../../../src/spec/versions/capabilities.ts'
 import type { VersionedKey } from '../../../src/spec/versions/versioned-keys.ts'
 import type { HostView, ReplicaView } from '../../../src/views/placement-view.ts'
 import { FAILOVER, withStandby } from '../../policies/custody/simulated-custody.ts'
 import { spec } from '../../runtime/replicas/fixtures.ts'
 import { capabilitiesOf, type HostVersion } from '../../support/host-versions.ts'
+import { requiredCapabilities } from '../../support/required-capabilities.ts'
 import { firstRefusal } from './verdicts.ts'
 
 const host = (name: string, version: HostVersion, state: HostView['state'] = 'up'): HostView => ({
@@ -86,6 +90,16 @@ describe('a key that is newer than the last release', () => {
     assert.match(refuse(hosts, failingOver(119_000)), /failover.after below 2m, but .* on old/)
     assert.equal(refuse(hosts, failingOver(120_000)), '')
     assert.equal(refuse([], failingOver(30_000)), '')
+  })
+
+  test('keeps older hosts off an earlier version that takes over such a failover', () => {
+    const earlier = withStandby({ failover: FAILOVER })
+    const current = withStandby({ failover: { ...FAILOVER, after: 30_000 } })
+    const rolledBack = withStandbyOf(current, withStandbyOf(current, earlier))
+    const kept = resolveSpec(current, { spec: earlier } as ServiceRecord, { recreate: false })
+    for (const each of [rolledBack, kept])
+      assert.deepEqual(requiredCapabilities(each), ['short-failover'])
+    assert.deepEqual(withStandbyOf(earlier, earlier), earlier)
   })
 })
 
