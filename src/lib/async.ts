@@ -69,7 +69,7 @@ export const createWaker = () => {
       if (resolve) resolve()
       else pending = true
     },
-    /** Resolves at the next `now()`, after `ms`, or on abort. */
+    /** Resolves at the next `now()`, after `ms`, or on abort. `Infinity` starts no timer. */
     next: (ms: number, signal: AbortSignal): Promise<void> =>
       new Promise((done) => {
         const end = (): void => {
@@ -79,7 +79,7 @@ export const createWaker = () => {
           pending = false
           done()
         }
-        const timer = setTimeout(end, ms)
+        const timer = ms === Infinity ? undefined : setTimeout(end, ms)
         signal.addEventListener('abort', end, { once: true })
         resolve = end
         if (pending || signal.aborted) end()

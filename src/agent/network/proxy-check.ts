@@ -11,8 +11,6 @@ const CHECK_INTERVAL_MS = 2 * TICK_MS
 const CONNECT_TIMEOUT_MS = 3_000
 /** Enough for two SYNs. Serf has already waited for seconds. */
 const LOST_TIMEOUT_MS = 2_000
-/** The longest delay of a timer. */
-const IDLE_MS = 2 ** 31 - 1
 
 type ProxyCheckOptions = {
   names: { snapshot(): EndpointView }
@@ -103,7 +101,7 @@ export const createLostMemberCheck = (log: Logger) => {
     run: async (signal: AbortSignal): Promise<void> => {
       while (!signal.aborted) {
         if (lost.size > 0) await closeSessions(signal)
-        await wake.next(lost.size > 0 ? alignedDelayMs(CHECK_INTERVAL_MS) : IDLE_MS, signal)
+        await wake.next(lost.size > 0 ? alignedDelayMs(CHECK_INTERVAL_MS) : Infinity, signal)
       }
     },
   }
