@@ -53,9 +53,7 @@ export const toVolumeScope = (
   services?: readonly string[],
 ): VolumeScope => {
   const volumes = Object.entries(project.volumes ?? {})
-  const mounted = services
-    ?.flatMap((name) => project.services[name]?.volumes ?? [])
-    .flatMap(({ type, source }) => (type === 'volume' && source) || [])
+  const mounted = services?.flatMap((name) => listVolumeKeys(project.services[name] ?? {}))
   const ofMembers = Object.values(project.services)
     .flatMap((service) => (service['x-serfnode']?.members ? listVolumeKeys(service) : []))
     .map((key) => volumeName(project, key))

@@ -18,7 +18,7 @@ import { isLeftBehind } from '../custody/handovers.ts'
 import { isDown } from '../liveness.ts'
 import { findPrimary } from '../members/primary.ts'
 import { listMembers } from '../members/ready-members.ts'
-import { isOwnerUp } from '../slots.ts'
+import { isOwnerUp, type Slot } from '../slots.ts'
 import { type Claim, findRouteTargets, type HostRecord, type ServiceRecord } from '../state.ts'
 import type { ClusterView } from '../view.ts'
 import { attachmentsOf, type ClusterNetwork, clusterNetworks } from './cluster-networks.ts'
@@ -160,9 +160,12 @@ const collectEndpoints = (context: TopologyContext): Map<string, TopologyEndpoin
   const { self, state, liveness } = context.view
   const groups = new Map<string, TopologyEndpoint[]>()
   const readyOwners = findReadyOwners(context.view)
+  const primaries = new Map<string, Slot | undefined>()
+  for (const [key, { spec }] of state.services)
+    if (spec.primary) primaries.set(key, findPrimary(listMembers(context.view, key), liveness))
   const isSecondary = (endpoint: ContainerEndpoint, hostId: string): boolean => {
-    if (!state.services.get(endpoint.service)?.spec.primary) return false
-    const primary = findPrimary(listMembers(context.view, endpoint.service), liveness)
+    if (!primaries.has(endpoint.service)) return false
+    const primary = primaries.get(endpoint.service)
     const isChosen = primary?.key === replicaKeyOfId(endpoint.id) && primary.owner?.host === hostId
     return !(isChosen && endpoint.isPrimary)
   }
