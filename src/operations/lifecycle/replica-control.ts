@@ -4,6 +4,7 @@ import { createHostClient, type HostClient } from '../../connect/api/host-client
 import {
   type ClusterEngines,
   type HostEngine,
+  readEachEngine,
   toHostEngines,
 } from '../../connect/engine/cluster-engines.ts'
 import { requireHostNode } from '../../connect/nodes/find-host.ts'
@@ -11,7 +12,7 @@ import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import type { ServiceView } from '../../views/service-view.ts'
-import { type ContainerSelection, listProjectContainers } from '../containers/project-containers.ts'
+import { type ContainerSelection, compareContainers, listEngineContainers } from '../containers/project-containers.ts'
 import type { OperationContext } from '../context.ts'
 import { type ReplicaProblem, type ReplicaTarget, toReplicaTargets } from './replica-target.ts'
 
@@ -55,8 +56,15 @@ export const createReplicaControl = (cluster: ClusterEngines, context: Operation
     targets: async (
       selection: Pick<ContainerSelection, 'project' | 'withOneOffs'> = {},
     ): Promise<ReplicaTarget[]> => {
-      const containers = await listProjectContainers(cluster, selection, context)
-      return toReplicaTargets(placement, engines, containers).filter(
+      // The replicas of an engine that does not answer would seem to have no containers.
+      const answered: HostEngine[] = []
+      const list = async (engine: HostEngine) => {
+        const found = await listEngineContainers(engine, selection)
+        answered.push(engine)
+        return found
+      }
+      const containers = (await readEachEngine(engines, list, context)).sort(compareContainers)
+      return toReplicaTargets(placement, answered, containers).filter(
         ({ project }) => project === (selection.project ?? project),
       )
     },
