@@ -10,7 +10,6 @@ import {
   type ReplicatedDatabase,
 } from '../../support/lab/replicated-database.ts'
 import { noLab } from '../../support/lab/requirements.ts'
-import { wipeHost } from '../../support/lab/wipe.ts'
 
 describe('PostgreSQL fills members that have lost their data', { skip: noLab() }, () => {
   let app: ReplicatedDatabase
@@ -30,16 +29,10 @@ describe('PostgreSQL fills members that have lost their data', { skip: noLab() }
   test('a dead host is replaced by host rm --replace', async () => {
     const dead = await findPrimary(app)
     const others = app.except(dead)
-    await dead.exec(['sh', '-c', 'docker ps -q | xargs docker update --restart no || true'])
+    await app.disableRestarts(dead)
     await app.measure('the primary loses power', others, () => app.lab.kill(dead.name))
-    await app.boot(dead)
-    await wipeHost(dead)
-    await dead.docker('network', 'prune', '-f')
-    await untilMatch(async () => (await app.trySerfnode('host', 'ls')).stdout, /unreachable/)
-    await app.measure('host rm --replace', others, async () => {
-      await app.serfnode('host', 'rm', dead.name, '--replace', dead.address, '--yes')
-      await app.untilWhole()
-    })
+    await app.bootEmpty(dead)
+    await app.measure('host rm --replace', others, () => app.replace(dead))
     await app.assertNothingLost()
   })
 

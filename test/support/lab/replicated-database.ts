@@ -4,7 +4,7 @@ import { readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { ROOT } from '../../../scripts/setup/paths.ts'
 import { tryDocker } from '../docker.ts'
-import { eventually } from '../eventually.ts'
+import { eventually, untilMatch } from '../eventually.ts'
 import { printOnFailure } from '../failure-logs.ts'
 import { BASE, IMAGE } from '../images.ts'
 import { commandOn } from './command.ts'
@@ -13,6 +13,7 @@ import type { LabHost } from './host.ts'
 import { openLab } from './lab.ts'
 import { labNames } from './names.ts'
 import { installSshKey, openSsh, startSshd } from './ssh.ts'
+import { wipeHost } from './wipe.ts'
 
 /** What differs between the databases. */
 export type DatabaseAdapter = {
@@ -160,6 +161,12 @@ export const openReplicatedDatabase = async (adapter: DatabaseAdapter) => {
     await untilWriting(hosts)
   }
 
+  /** Switches a server on, with its sshd. */
+  const boot = async (server: LabHost): Promise<void> => {
+    await lab.boot(server.name)
+    await startSshd(server, ssh)
+  }
+
   return {
     lab,
     close: () => stopPrinting().then(lab.close),
@@ -173,6 +180,7 @@ export const openReplicatedDatabase = async (adapter: DatabaseAdapter) => {
     sql,
     untilWriting,
     untilWhole,
+    boot,
     except: (...hosts: LabHost[]): LabHost[] => servers.filter((host) => !hosts.includes(host)),
 
     /** Makes a cluster of these servers, deploys the project, and waits until the clients write. */
@@ -185,10 +193,22 @@ export const openReplicatedDatabase = async (adapter: DatabaseAdapter) => {
       await untilWhole(hosts)
     },
 
-    /** Switches a server on, with its sshd. */
-    boot: async (server: LabHost): Promise<void> => {
-      await lab.boot(server.name)
-      await startSshd(server, ssh)
+    /** Before a power cut, so that `bootEmpty` starts none of the server's containers. */
+    disableRestarts: (server: LabHost) =>
+      server.exec(['sh', '-c', 'docker ps -q | xargs docker update --restart no || true']),
+
+    /** Switches a server on as if it were a new one at the same address. */
+    bootEmpty: async (server: LabHost): Promise<void> => {
+      await boot(server)
+      await wipeHost(server)
+      await server.docker('network', 'prune', '-f')
+      await untilMatch(async () => (await trySerfnode('host', 'ls')).stdout, /unreachable/)
+    },
+
+    /** Replaces a lost host by the empty server at its address. */
+    replace: async ({ name, address }: LabHost): Promise<void> => {
+      await serfnode('host', 'rm', name, '--replace', address, '--yes')
+      await untilWhole()
     },
 
     /** Runs `work`, waits until the clients on `hosts` write, and prints their longest gap. Returns it in ms. */
