@@ -97,6 +97,12 @@ export const SECTIONS: readonly FigureSection[] = [
       'PostgreSQL has 1 GB of tables and indexes, and gets two rows a second in a small table. With scattered writes, `pgbench` also updates 200 random rows a second. Of the small files, up to 50 a second are replaced by new ones. Both hosts share the CPUs and the disk of one machine, and their link has no limit.',
   },
   {
+    title: 'Replicated databases',
+    scenarios: ['postgres', 'mariadb'],
+    about:
+      'Each [recipe](../docs/data/replicated-databases.md) runs on three hosts that share the CPUs of one machine. A plain client on each host writes up to ten rows a second through `db`. After each event, the database must have every acknowledged row.',
+  },
+  {
     title: 'Traffic between nodes on different hosts',
     scenarios: ['relay', 'shared'],
     about:

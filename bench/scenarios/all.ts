@@ -10,6 +10,7 @@ import { dashboard } from './dashboard.ts'
 import { data } from './data.ts'
 import { dataFiles } from './data-files.ts'
 import { dataScattered } from './data-scattered.ts'
+import { mariadb, postgres } from './databases.ts'
 import { deadFirstHost } from './dead-first-host.ts'
 import { deploy } from './deploy.ts'
 import { dns } from './dns.ts'
@@ -93,6 +94,8 @@ export const SCENARIOS: readonly Scenario[] = [
   data,
   dataFiles,
   dataScattered,
+  postgres,
+  mariadb,
   imageUpdate,
   laptopUplink,
   visitorUpload,
