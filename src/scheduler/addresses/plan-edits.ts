@@ -64,6 +64,7 @@ export const withNetworks = (
     const memberships = assignMemberships(network, context)
     assertFixedAddresses(network, request, edited)
     assertRoom(network, request, memberships, context)
+    assertMembersStay(network, request, edited)
     plans.set(name, network)
     assigned.set(name, memberships)
   }
@@ -203,6 +204,31 @@ const assertFixedAddresses = (
       throw new AddressError(name, `${refusal}, and include that service in the same up`)
     }
   }
+}
+
+/** All hosts recreate a changed network at the same time, so no member can wait for the others. */
+const assertMembersStay = (
+  { name, layout, users }: ClusterNetwork,
+  request: NetworkRequest,
+  edited: ReadonlySet<string>,
+): void => {
+  const { current } = request
+  if (!current || (!isRedefined(request) && isSameLayout(layout, current.layout))) return
+  const allowsOutage = (key: string): boolean =>
+    edited.has(key) &&
+    users.some(
+      ({ serviceKey, service }) => serviceKey === key && service.spec.members?.allows_outage,
+    )
+  const stopped = current.users.filter(
+    ({ serviceKey, service: { spec, deleting } }) =>
+      spec.members && spec.replicas > 1 && !deleting && !allowsOutage(serviceKey),
+  )
+  if (stopped.length === 0) return
+  const services = stopped.map(({ serviceKey }) => serviceKey).join(', ')
+  throw new AddressError(
+    name,
+    `it must be recreated for its new settings, which stops all members of ${services} at once; undo the change, or run up for the whole project with --allow-outage`,
+  )
 }
 
 /** A network that has become too small through new hosts still takes edits that ask for no more. */
