@@ -175,10 +175,9 @@ describe('a pause', () => {
     const request = db.request({ max_pause: 3_600_000 })
     // With the deadlines of a node, which are shorter than those of the tests.
     const node = { ...engine, docker: connectDocker({ socketPath: engine.socket }) }
-    const pauseOnce = () => quiesce(node, request, async () => {}, signal).catch(() => undefined)
-    // A long or failed pause is one that has met the deadlock.
+    // A long pause is one that has met the deadlock. It must end before a deadline fails the copy.
     for (let count = 0; count < 10; count++) {
-      const { pauseMs = Number.POSITIVE_INFINITY } = (await pauseOnce()) ?? {}
+      const { pauseMs } = await quiesce(node, request, async () => {}, signal)
       if (pauseMs > 2_000) break
     }
     isOver = true

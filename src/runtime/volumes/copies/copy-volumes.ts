@@ -95,9 +95,10 @@ export const listWriters = async (
 export const inspectWriters = async (
   docker: Docker,
   volumes: readonly string[],
+  inspect = (id: string) => docker.inspectContainer(id),
 ): Promise<ContainerInspect[]> => {
   const users = (await listVolumeUsers(docker, volumes)).filter((each) => mayWrite(each, volumes))
-  return Promise.all(users.map(({ Id }) => docker.inspectContainer(Id)))
+  return Promise.all(users.map(({ Id }) => inspect(Id)))
 }
 
 export const hasProcess = ({ State }: ContainerSummary): boolean =>

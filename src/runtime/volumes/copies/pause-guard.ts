@@ -4,7 +4,7 @@ import { listWriters, VolumeCopyError, type VolumeEngine } from './copy-volumes.
 import { hasGuard, startGuard } from './guard.ts'
 
 const GUARD_SCRIPT = '/usr/lib/serfnode/volume/unpause-guard'
-/** After this long without an answer to an unpause, the node leaves it to the guard, and the guard thaws. */
+/** After this long without an answer, the node leaves the unpause to the guard, and the guard thaws. */
 const PATIENCE_MS = 2_000
 const EARLIER_GUARD = { timeoutMs: 30_000, intervalMs: 200 }
 
@@ -37,15 +37,20 @@ export const startPauseGuard = async (
     isLeftToGuard = true
     guard.detach()
   }
+  const awaitAnswer = <Answer>(answer: Promise<Answer>): Promise<Answer> => {
+    const timer = setTimeout(leaveToGuard, PATIENCE_MS)
+    return answer.finally(() => clearTimeout(timer))
+  }
 
   return {
     isOverrun: (): boolean => performance.now() >= overrunAt,
     /** The containers may then have run, although the engine reports them as paused. */
     mayHaveThawed: (): boolean => performance.now() >= overrunAt + PATIENCE_MS,
+    /** Only for the end of a pause, since it may thaw: an inspect waits for an exec that the pause has frozen. */
+    inspect: (id: string) => awaitAnswer(docker.inspectContainer(id)),
     unpause: async (): Promise<void> => {
-      const timer = setTimeout(leaveToGuard, PATIENCE_MS)
-      const results = await Promise.allSettled(ids.map((id) => docker.unpauseContainer(id)))
-      clearTimeout(timer)
+      const unpauses = ids.map((id) => docker.unpauseContainer(id))
+      const results = await awaitAnswer(Promise.allSettled(unpauses))
       if (results.some(({ status }) => status === 'rejected')) leaveToGuard()
     },
     close: async (): Promise<void> => {

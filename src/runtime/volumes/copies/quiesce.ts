@@ -74,7 +74,7 @@ const whilePaused = async (
   const assertStill = async (): Promise<void> => {
     const isStill =
       !guard.mayHaveThawed() &&
-      (await inspectWriters(docker, volumes)).every(
+      (await inspectWriters(docker, volumes, guard.inspect)).every(
         ({ Id, State }) =>
           (ids.includes(Id) ? State.Paused : State.Status !== 'running') &&
           before.some((each) => each.Id === Id && each.State.StartedAt === State.StartedAt),
