@@ -97,7 +97,7 @@ describe('the shop on three servers with a firewall, two interfaces and the newe
 
   test(`is deployed from a laptop with version ${PREVIOUS}, and takes orders and pictures`, async () => {
     await shell(
-      'mv compose.yaml replicated.yaml; cp .env.example .env; echo DB_PASSWORD=tea4two >>.env',
+      'cp compose.yaml replicated.yaml; cp .env.example .env; echo DB_PASSWORD=tea4two >>.env',
     )
     await rented.laptop.host.write('/srv/shop/compose.yaml', SINGLE_DATABASE)
     await rented.editSettings()
@@ -135,7 +135,7 @@ describe('the shop on three servers with a firewall, two interfaces and the newe
     await shell(`serfnode stop web worker
       serfnode exec -T db pg_dump -U postgres --format=custom postgres >shop.dump
       serfnode down db
-      mv replicated.yaml compose.yaml; serfnode init --recipe postgres
+      cp replicated.yaml compose.yaml; serfnode init --recipe postgres
       serfnode up db`)
     await shell(`serfnode exec -T db on-primary pg_restore --clean --if-exists --single-transaction --dbname=postgres <shop.dump
       serfnode up`)
