@@ -11,14 +11,14 @@ export const findMemberRisks = (view: ClusterView): Risk[] =>
   [...groupByService(view.slots)].flatMap(([serviceKey, members]) => {
     const spec = members[0]?.service.spec
     const serving = members.filter((slot) => isServing(slot, view))
-    // With fewer it is down already, which is a problem and no risk.
-    if (!spec?.members || serving.length !== neededMembers(spec)) return []
+    // With fewer it may still work: a single member that has just got company has the only copy.
+    if (!spec?.members || serving.length > neededMembers(spec)) return []
     const unready = members.filter((slot) => !serving.includes(slot)).map(memberName)
     return serving.map(({ owner }) => ({
       host: hostName(view.state, owner?.host ?? ''),
       services: [serviceKey],
       code: unready.length > 0 ? 'unready-member' : 'few-members',
-      subject: unready.join(', ') || `${members.length}`,
+      subject: unready.join(' or ') || `${members.length}`,
       sources: [serviceKey],
     }))
   })

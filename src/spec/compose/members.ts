@@ -94,6 +94,9 @@ const SWARM_TEMPLATE = /\{\{-?\s*\.(Task|Node)\./
 const USE_MEMBERS =
   'for a volume, a host and a name for each replica, set x-serfnode.members; see docs/reference/members.md'
 
+const DROP_TEMPLATE =
+  'remove it: each member has its own volumes, and its container has the variable SERFNODE_MEMBER_NUMBER'
+
 /** What gives each replica its own data or identity in Swarm, and has no such effect here. */
 export const findSwarmMembers = (service: ComposeService, project: ComposeProject): Finding[] => {
   const templated = [
@@ -101,16 +104,17 @@ export const findSwarmMembers = (service: ComposeService, project: ComposeProjec
     ...Object.entries(service.environment ?? {}).flatMap(([name, value]) =>
       SWARM_TEMPLATE.test(value ?? '') ? [['environment', name]] : [],
     ),
-    ...listVolumeKeys(service).flatMap((key) =>
-      SWARM_TEMPLATE.test(project.volumes?.[key]?.name ?? '') ? [['volumes']] : [],
+    ...(service.volumes ?? []).flatMap(({ source = '' }) =>
+      SWARM_TEMPLATE.test(project.volumes?.[source]?.name ?? source) ? [['volumes']] : [],
     ),
   ]
-  const [shared] = service['x-serfnode']?.members ? [] : listVolumeKeys(service)
+  const hasMembers = Boolean(service['x-serfnode']?.members)
+  const [shared] = hasMembers ? [] : listVolumeKeys(service)
   const perHost = service.deploy?.placement?.max_replicas_per_node || Number.POSITIVE_INFINITY
   return [
     ...templated.map((path) => ({
       path,
-      message: `Swarm's templates, such as {{.Task.Slot}}, are not filled in; ${USE_MEMBERS}`,
+      message: `Swarm's templates, such as {{.Task.Slot}}, are not filled in; ${hasMembers ? DROP_TEMPLATE : USE_MEMBERS}`,
     })),
     ...findIf(
       shared && perHost < replicaCount(service) && service.deploy?.mode !== 'global',

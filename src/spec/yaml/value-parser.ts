@@ -170,4 +170,4 @@ const isKeyMissing = (entries: { key: string; value: YamlValue }[], name: string
 const summarizeKeys = (names: string[]): string =>
   names.length > 4
     ? `keys such as ${names.slice(0, 3).join(', ')}`
-    : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`
+    : [names.slice(0, -1).join(', '), names.at(-1)].filter(Boolean).join(' and ')

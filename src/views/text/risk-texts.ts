@@ -80,7 +80,7 @@ export const RISK_TEXTS = {
   ],
   'few-members': [
     'it needs all its members, of which it has SUBJECT',
-    'with three hosts, scale: 3 and the default of members.needs, run',
+    'for three members of which two are needed, have three hosts and run',
     { command: 'serfnode up' },
   ],
   quorum: [

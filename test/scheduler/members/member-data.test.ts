@@ -215,6 +215,7 @@ describe('the reports on members', () => {
     sim.host('h2').kill()
     sim.run(20_000)
     assert.match(`${faultsOn(sim)}`, /^critical: shop\/db is down: it has 1 of 3 members ready/)
+    assert.deepEqual(risksOn(sim), ['h1 unready-member'])
   })
 
   test('say whether the service would go on without some hosts', () => {

@@ -82,6 +82,7 @@ describe('x-serfnode.members', () => {
     [`${MEMBERS}, autoscale: {min: 1, max: 3, cpu: 50}`, 'combined with autoscale'],
     [`${MEMBERS}, on_cut: majority`, 'combined with on_cut'],
     [PRIMARY, 'combined with endpoint_mode', { keys: 'deploy: {endpoint_mode: dnsrr}' }],
+    ['primary: true', 'expected a map with http'],
     ['primary: {http: "db:8008/primary"}', 'a port and a path'],
     ['primary: {http: ":99999/"}', 'a port and a path'],
     ['primary: {http: ":80/a b"}', 'a port and a path'],
@@ -101,6 +102,19 @@ describe('x-serfnode.members', () => {
       await loadProject(toFile('', changes), { diagnostics })
       assert.match(`${diagnostics.warnings()}`, /compose.yaml:2.*set x-serfnode\.members/s)
     })
+
+  test('is named in a warning about a folder with a template', async () => {
+    const diagnostics = createDiagnostics()
+    const file = 'services: {db: {image: db, volumes: ["/srv/data-{{.Task.Slot}}:/data"]}}'
+    await loadProject(file, { diagnostics })
+    assert.match(`${diagnostics.warnings()}`, /set x-serfnode\.members/)
+  })
+
+  test('makes a template needless, and the warning says so', async () => {
+    const diagnostics = createDiagnostics()
+    await loadProject(toFile(MEMBERS, { data: 'name: "data-{{.Task.Slot}}"' }), { diagnostics })
+    assert.match(`${diagnostics.warnings()}`, /not filled in; remove it/)
+  })
 
   test('is not advised to a service that has it, or for a Go template of the app', async () => {
     const diagnostics = createDiagnostics()
