@@ -37,7 +37,11 @@ const shop = (revision: string) => ({
       ports: ['8081:80'],
       volumes: ['data:/data'],
       healthcheck: { test: ['CMD', 'test', '!', '-e', '/data/sick'], interval: '2s', retries: 1 },
-      'x-serfnode': { members: true, primary: { http: ':80/primary' } },
+      'x-serfnode': {
+        members: true,
+        primary: { http: ':80/primary' },
+        ingress: { url: 'http://db.test', port: 80 },
+      },
     },
   },
   volumes: { data: {} },
@@ -67,15 +71,21 @@ describe('a service with members', { skip: noLab() }, () => {
     eventually(async () =>
       assert.equal((await members()).filter(({ ready }) => ready).length, count),
     )
-  const answers = (host: LabHost) =>
-    Promise.all([
-      fetchShop(host, '/db'),
-      host.exec(['curl', '-sS', '--noproxy', '*', '-m', '5', 'http://127.0.0.1:8081']),
-    ])
+  const curl = (host: LabHost, ...line: string[]) =>
+    host.exec(['curl', '-fsS', '--noproxy', '*', '-m', '5', ...line])
+  /** By the service's name, its published port and its URL. */
+  const answers = (host: LabHost) => [
+    fetchShop(host, '/db'),
+    curl(host, 'http://127.0.0.1:8081'),
+    curl(host, '-H', 'Host: db.test', `http://${host.address}`),
+  ]
   const untilPrimary = async (number: number, names = ['h1', 'h2', 'h3']) => {
     for (const name of names)
       await eventually(async () =>
-        assert.deepEqual(await answers(lab.host(name)), Array(2).fill(`shop-db-${number}`)),
+        assert.deepEqual(
+          await Promise.all(answers(lab.host(name))),
+          Array(3).fill(`shop-db-${number}`),
+        ),
       )
   }
   /** `up` waits for a primary. */
@@ -103,6 +113,9 @@ describe('a service with members', { skip: noLab() }, () => {
       assert.equal(volumes, `shop_data.${number}`)
       assert.equal(await fetchShop(h1, `/shop-db-${number}`), `shop-db-${number}`)
     }
+    await eventually(async () =>
+      assert.equal(await inMember(1, 'getent ahostsv4 tasks.db | grep -c STREAM'), '3'),
+    )
     assert.match(await run(h1, 'what-if'), /^no running service would stop/)
   })
 
@@ -114,7 +127,7 @@ describe('a service with members', { skip: noLab() }, () => {
     await eventually(async () =>
       assert.match(await run(h1, 'alerts', '--json'), /no replica passes/),
     )
-    await assert.rejects(answers(h1))
+    await eventually(() => Promise.all(answers(h1).map((answer) => assert.rejects(answer))))
     await inMember(2, 'touch /data/primary')
     await untilPrimary(2)
     assert.match(await run(h1, 'ps', '--services'), /shop\/db\.2 .* primary/)
@@ -220,5 +233,13 @@ describe('a service with members', { skip: noLab() }, () => {
     }
     assert.equal(await readFounding(), 'SERFNODE_FOUNDING=false')
     assert.equal(await readFounding('-v', '--yes'), 'SERFNODE_FOUNDING=true')
+  })
+
+  test('tells a read-only member of a change at its next start', async () => {
+    const file = shop('three')
+    await run(h1, 'down', '-f', SHOP_FILE)
+    await upWithPrimary({ ...file, services: { db: { ...file.services.db, read_only: true } } })
+    await run(h1, 'restart', 'db.2')
+    assert.equal(await inMember(2, 'tail -1 /etc/serfnode/member'), 'SERFNODE_FOUNDING=false')
   })
 })
