@@ -12,7 +12,11 @@ import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import type { ServiceView } from '../../views/service-view.ts'
-import { type ContainerSelection, compareContainers, listEngineContainers } from '../containers/project-containers.ts'
+import {
+  type ContainerSelection,
+  compareContainers,
+  listEngineContainers,
+} from '../containers/project-containers.ts'
 import type { OperationContext } from '../context.ts'
 import { type ReplicaProblem, type ReplicaTarget, toReplicaTargets } from './replica-target.ts'
 
