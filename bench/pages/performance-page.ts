@@ -18,6 +18,11 @@ const HEADLINES: readonly (readonly [label: string, figure: string])[] = [
   ['the nodes reunite after a partition', 'a host is partitioned, inbound traffic dropped: healed'],
   ['`serfnode up` on a new host', '`serfnode up` on a new host'],
   ["a dead host's services answer again", 'one of three hosts dies: until every name answers'],
+  [
+    "PostgreSQL takes writes again after its primary's host dies",
+    "PostgreSQL without writes: the primary's host loses power",
+  ],
+  ['the same for MariaDB', "MariaDB without writes: the primary's host loses power"],
   ['throughput to a replica on another host', 'a large transfer to a replica on another host'],
 ]
 
