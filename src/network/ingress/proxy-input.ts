@@ -1,10 +1,18 @@
 import type { KeyPair, Route } from '../../spec/ingress/routes.ts'
 import type { IngressSettings } from '../../spec/ingress/settings.ts'
 
+type RouteService = {
+  /** `PROJECT/SERVICE`. */
+  owner?: string
+  /** Its export address. Without one the service is stopped, and its routes answer 503. */
+  address: string | undefined
+  /** For `sticky`: an address for each replica, which stays when the replica is replaced. */
+  replicas?: readonly { slot: string; address: string }[] | undefined
+}
+
 /** Everything that the proxy of one host is configured from. */
 export type ProxyInput = {
-  /** `address` is the service's export address. Without one the service is stopped, and its routes answer 503. */
-  routes: readonly (Route & { address: string | undefined })[]
+  routes: readonly (Route & RouteService)[]
   /** By name, the user's own among them. */
   certificates: ReadonlyMap<string, KeyPair>
   /** Of the ACME account. */
@@ -12,4 +20,6 @@ export type ProxyInput = {
   settings: IngressSettings
   /** Sources in these ranges stand for a visitor whose address is hidden, such as the router. */
   hiddenRanges: readonly string[]
+  /** A connection from `source` comes from a container of this host, which counts as `hostAddress`. */
+  hairpins?: readonly { source: string; hostAddress: string; isTrusted: boolean }[]
 }

@@ -1,16 +1,28 @@
 // Renders all files of the proxy as one text, so that they change together. A line `=== NAME` starts a file.
-import { isValidRoute, routeNames } from './check-input.ts'
+import { countHeaderBytes } from '../../spec/ingress/response-headers.ts'
+import { isValidRoute, type ProxiedRoute, routeNames } from './check-input.ts'
+import { DEFAULT_OUTAGE_PAGE, outagePageRules, renderPageFiles } from './outage-pages.ts'
 import type { ProxyInput } from './proxy-input.ts'
 import { renderCertificates } from './render-certificates.ts'
 import { renderFrontend } from './render-frontend.ts'
-import { BACKEND_DEFAULTS, renderRoutes } from './render-routes.ts'
+import { renderRoutes } from './render-routes.ts'
+import { BACKEND_DEFAULTS } from './render-servers.ts'
 
 export const renderProxyBundle = (input: ProxyInput): string => {
   const routes = renderRoutes(input.routes)
+  const certificates = renderCertificates(input.certificates, input.settings.defaultCertificate)
+  const valid = input.routes.filter(isValidRoute)
   const files: Record<string, readonly string[]> = {
-    'haproxy.cfg': [GLOBAL, renderFrontend(input), BACKEND_DEFAULTS, ...routes.sections],
+    'haproxy.cfg': [
+      renderGlobal(valid),
+      COMMON_DEFAULTS,
+      renderFrontend(input, certificates.hasDefault),
+      BACKEND_DEFAULTS,
+      ...routes.sections,
+    ],
     ...routes.files,
-    ...renderCertificates(input.certificates).files,
+    ...certificates.files,
+    ...renderPageFiles([DEFAULT_OUTAGE_PAGE, ...valid.flatMap((route) => route.outage_page ?? [])]),
     // Shows that the bundle is complete.
     end: [],
   }
@@ -33,7 +45,20 @@ export const listRefused = ({ routes, certificates }: ProxyInput): string[] => [
   ),
 ]
 
-const GLOBAL = `global
+/** Added headers must fit into the part of a buffer that is kept free. Each takes 8 bytes besides its text. */
+const countReservedBytes = (routes: readonly ProxiedRoute[]): number =>
+  Math.max(
+    0,
+    ...routes.map(
+      ({ response_headers: headers = {} }) =>
+        countHeaderBytes(headers) + 8 * Object.keys(headers).length,
+    ),
+  )
+
+const renderGlobal = (
+  routes: readonly ProxiedRoute[],
+  reserved = countReservedBytes(routes),
+): string => `global
   maxconn 10000
   no strict-limits
   nbthread "$THREADS"
@@ -42,7 +67,10 @@ const GLOBAL = `global
   # After a reload the old process stays for its connections, such as WebSockets.
   hard-stop-after 4h
   # For large cookies.
-  tune.bufsize 32768
+  tune.bufsize ${32_768 + reserved}
+  tune.maxrewrite ${1_024 + reserved}
+  # The replicas of a sticky route are checked at the start.
+  max-spread-checks 1ms
   # An upload sends one window in a round trip. The default, 64 KB, allows 10 Mbit/s at 50 ms.
   tune.h2.fe.initial-window-size 1048576
   tune.pattern.cache-size 0
@@ -53,9 +81,11 @@ const GLOBAL = `global
   ssl-load-extra-files none
   ssl-default-bind-options ssl-min-ver TLSv1.2
   ssl-default-bind-ciphers ECDHE+AESGCM:ECDHE+CHACHA20
-  h2-workaround-bogus-websocket-clients
-defaults common
+  h2-workaround-bogus-websocket-clients`
+
+const COMMON_DEFAULTS = `defaults common
   mode http
+  ${outagePageRules(DEFAULT_OUTAGE_PAGE).join('\n  ')}
   timeout connect 4s
   timeout client-hs 30s
   timeout http-request 30s

@@ -3,13 +3,20 @@ import { toProxyPem } from '../../spec/ingress/proxy-accepts.ts'
 import type { KeyPair } from '../../spec/ingress/routes.ts'
 import { isValidName } from './check-input.ts'
 
-/** A file for each certificate, and their list. Each serves only the name that it is given for. */
-export const renderCertificates = (certificates: ReadonlyMap<string, KeyPair>) => {
+/**
+ * A file for each certificate, and their list. Each serves only the name that it is given for. That of
+ * `defaultName` comes first, which makes it HAProxy's answer to a client that names no known server.
+ */
+export const renderCertificates = (
+  certificates: ReadonlyMap<string, KeyPair>,
+  defaultName = '',
+) => {
   const pems = encodeAll(certificates)
   const names = [...pems.keys()].filter(isValidName).sort()
   const served = names.filter((name) => pems.get(name))
   const files: Record<string, string[]> = {}
-  const list = served.map((name) => {
+  const first = [defaultName, toWildcard(defaultName)].find((name) => served.includes(name))
+  const list = [...new Set(first ? [first, ...served] : served)].map((name) => {
     const pem = pems.get(name) ?? ''
     // Named after its content, so that a reload writes only the new ones.
     const file = `${stableHash(pem)}.pem`
@@ -18,9 +25,12 @@ export const renderCertificates = (certificates: ReadonlyMap<string, KeyPair>) =
   })
   return {
     files: { 'certificates.list': list, ...files },
+    hasDefault: first !== undefined,
     refused: names.filter((name) => !pems.get(name)),
   }
 }
+
+const toWildcard = (name: string): string => name.replace(/^[^.]+/, '*')
 
 /** A line of the list may have 64 KB. Further names may get the wildcard's certificate, which covers them. */
 const MAX_EXCEPTIONS = 250
@@ -28,7 +38,7 @@ const MAX_EXCEPTIONS = 250
 /** HAProxy would prefer a wildcard's ECDSA certificate to a name's own RSA certificate. */
 const exceptions = (wildcard: string, names: readonly string[]): string[] =>
   (wildcard.startsWith('*') ? names : [])
-    .filter((name) => name !== wildcard && name.replace(/^[^.]+/, '*') === wildcard)
+    .filter((name) => name !== wildcard && toWildcard(name) === wildcard)
     .slice(0, MAX_EXCEPTIONS)
     .map((name) => `!${name}`)
 

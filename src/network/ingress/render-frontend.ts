@@ -1,21 +1,30 @@
 // The rules that every request passes. They leave these variables for the backends: `name`, `visitor`,
 // `is_hidden`, `scheme`, and for redirects `http_port` and `https_port` (`:8443`, or unset).
+import { isIPv4 } from 'node:net'
 import { isGuarded } from '../../spec/ingress/routes.ts'
 import { HEALTH_PATH } from '../../spec/ingress/system-project.ts'
 import { isValidRange, isValidThumbprint } from './check-input.ts'
+import { answer } from './haproxy-syntax.ts'
 import { PROXY_PORTS } from './proxy-command.ts'
 import type { ProxyInput } from './proxy-input.ts'
+import { LOG_SETTINGS, LOGGED_NAME_RULES, SKIP_LOG_RULE } from './render-access-log.ts'
 import { HEADER_RULES } from './render-headers.ts'
 
 type ProxySettings = ProxyInput['settings']
 
-export const renderFrontend = (input: ProxyInput): string =>
-  [
+export const renderFrontend = (input: ProxyInput, hasDefaultCertificate: boolean): string => {
+  const ifLogged = (...lines: string[]): string[] =>
+    input.routes.some(({ access_log }) => access_log) ? lines : []
+  return [
     'frontend visitors from common',
-    ...binds(input.settings),
-    ...visitorRules(input),
+    ...binds(input.settings, hasDefaultCertificate),
+    ...ifLogged(...LOG_SETTINGS),
+    ...connectionRules(input),
+    ...ifLogged(SKIP_LOG_RULE),
+    ...visitorRules(input.settings),
     `${answer(200, 'ok')} if { path ${HEALTH_PATH} }`,
     ...nameRules(),
+    ...ifLogged(...LOGGED_NAME_RULES),
     ...challengeRules(input.thumbprint),
     ...lookUp('route', 'path', 'routes.map'),
     `${notFound()} unless { var(req.route) -m found }`,
@@ -23,27 +32,27 @@ export const renderFrontend = (input: ProxyInput): string =>
     ...(input.routes.some(isGuarded) ? guardedPathRules() : []),
     ...redirectPortRules(input.settings),
     ...HEADER_RULES,
+    // From here on, the route decides.
+    ...ifLogged(SKIP_LOG_RULE),
     'use_backend %[var(req.route),field(1,:)]-pooled if { method GET HEAD } !{ req.hdr(upgrade) -m found }',
     'use_backend %[var(req.route),field(1,:)]-fresh',
   ].join('\n  ')
-
-export const answer = (status: number, text: string): string =>
-  `http-request return status ${status} content-type text/plain string "${text}\\n" hdr cache-control no-store`
+}
 
 const notFound = (): string => answer(404, 'No service has this URL.')
 
 const set = (name: string, value: string): string => `http-request set-var(req.${name}) ${value}`
 
 /** One socket for both families would show IPv4 visitors as `::ffff:10.0.0.1`. `strict-sni` needs no certificate. */
-const binds = ({ hasIpv6 }: ProxySettings): string[] =>
+const binds = ({ hasIpv6 }: ProxySettings, hasDefaultCertificate: boolean): string[] =>
   [
     `${PROXY_PORTS.http}`,
-    `${PROXY_PORTS.https} ssl crt-list certificates.list strict-sni alpn h2,http/1.1`,
+    `${PROXY_PORTS.https} ssl crt-list certificates.list ${hasDefaultCertificate ? '' : 'strict-sni '}alpn h2,http/1.1`,
   ].flatMap((rest) => [`bind 0.0.0.0:${rest}`, ...(hasIpv6 ? [`bind :::${rest} v6only`] : [])])
 
 const UNKNOWN_ADDRESS = '0.0.0.0'
 
-const visitorRules = ({ settings, hiddenRanges }: ProxyInput): string[] => {
+const connectionRules = ({ settings, hiddenRanges, hairpins = [] }: ProxyInput): string[] => {
   const { via, ranges = [] } = settings.trustedProxies ?? {}
   const hidden = [`${UNKNOWN_ADDRESS}/32`, ...hiddenRanges]
   return [
@@ -52,14 +61,28 @@ const visitorRules = ({ settings, hiddenRanges }: ProxyInput): string[] => {
     ...(via === 'proxy-protocol'
       ? ['tcp-request connection expect-proxy layer4 if trusted_peer !hidden_peer']
       : []),
-    set('visitor', 'src'),
-    set('scheme', 'ssl_fc,iif(https,http)'),
-    'acl is_proxied var(req.is_proxied) -m found',
-    ...(via === 'proxy-protocol' ? proxyProtocolRules() : []),
-    ...(via === 'x-forwarded-for' ? forwardedForRules() : []),
-    `${set('is_hidden', 'bool(1)')} if hidden_visitor`,
+    ...hairpins
+      .filter(({ source, hostAddress }) => isIPv4(source) && isIPv4(hostAddress))
+      .flatMap(({ source, hostAddress, isTrusted }) => [
+        ...(isTrusted
+          ? [
+              'acl trusted_peer var(sess.is_trusted) -m found',
+              `tcp-request connection set-var(sess.is_trusted) bool(1) if { src ${source} }`,
+            ]
+          : []),
+        `tcp-request connection set-src ipv4(${hostAddress}) if { src ${source} }`,
+      ]),
   ]
 }
+
+const visitorRules = ({ trustedProxies }: ProxySettings): string[] => [
+  set('visitor', 'src'),
+  set('scheme', 'ssl_fc,iif(https,http)'),
+  'acl is_proxied var(req.is_proxied) -m found',
+  ...(trustedProxies?.via === 'proxy-protocol' ? proxyProtocolRules() : []),
+  ...(trustedProxies?.via === 'x-forwarded-for' ? forwardedForRules() : []),
+  `${set('is_hidden', 'bool(1)')} if hidden_visitor`,
+]
 
 const rangeAcls = (name: string, ranges: readonly string[]): string[] =>
   Object.entries({ peer: 'src', visitor: 'var(req.visitor) -m ip' }).flatMap(([who, fetch]) => [
@@ -81,7 +104,7 @@ const forwardedForRules = (): string[] => [
     // An entry that is no address leaves the variable as it is.
     set('hop', `ipv4(${UNKNOWN_ADDRESS})`),
     set('hop', `req.hdr_ip(x-forwarded-for,-${hop})`),
-    `${set('visitor', 'var(req.hop)')} if trusted_visitor !hidden_visitor { req.hdr_cnt(x-forwarded-for) ge ${hop} }`,
+    `${set('visitor', 'var(req.hop)')} if ${hop === 1 ? 'is_proxied' : 'trusted_visitor !hidden_visitor'} { req.hdr_cnt(x-forwarded-for) ge ${hop} }`,
   ]),
 ]
 

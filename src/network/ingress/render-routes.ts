@@ -2,11 +2,13 @@
 // routes does not slow a request down. The variables are those of render-frontend.ts.
 import { isGuarded } from '../../spec/ingress/routes.ts'
 import { isValidRoute, type ProxiedRoute, routeNames } from './check-input.ts'
-import { answer } from './render-frontend.ts'
+import { answer } from './haproxy-syntax.ts'
+import { loggedRouteRules } from './render-access-log.ts'
+import { BACKEND_KINDS, renderServers } from './render-servers.ts'
 import { redirect, renderRouteRules } from './route-rules.ts'
 
-/** What becomes of the requests of a URL. */
-type RouteTarget = { rules: string[]; server?: string; users?: ProxiedRoute['users'] }
+/** What becomes of the requests of a URL. `servers` has the lines for each kind of backend. */
+type RouteTarget = { rules: string[]; servers?: string[][]; users?: ProxiedRoute['users'] }
 
 export const renderRoutes = (routes: readonly ProxiedRoute[]) => {
   const backends = new Map<string, { id: string; target: RouteTarget }>()
@@ -24,6 +26,7 @@ export const renderRoutes = (routes: readonly ProxiedRoute[]) => {
       'routes.map': routeMap.map(({ prefix, loose, id }) => `${prefix} ${id}:${loose}`),
       'loose.map': renderLooseMap(routeMap, routes.filter(isGuarded).flatMap(listAliases)),
       'guarded.list': namesOf(routes.filter(isGuarded)),
+      'logged.list': namesOf(routes.filter(({ access_log }) => access_log)),
       'https.list': namesOf(routes.filter(({ scheme }) => scheme === 'https')),
     },
   }
@@ -63,43 +66,24 @@ const listTargets = (routes: readonly ProxiedRoute[]): [string, RouteTarget][] =
 const toServiceTarget = (route: ProxiedRoute): RouteTarget => {
   // It keeps its URL, or a shorter route would serve that without a password.
   if (!isValidRoute(route)) return { rules: [answer(503, 'This route is invalid.')] }
-  const { address, port, users } = route
-  const rules = renderRouteRules(route)
-  return address
-    ? { rules, users, server: `${address}:${port}` }
-    : { rules: [...rules, answer(503, 'This service is stopped.')], users }
+  const servers = BACKEND_KINDS.map((kind) => renderServers(route, kind))
+  return { rules: renderRouteRules(route), users: route.users, servers }
 }
 
-const toRedirectTarget = ({ scheme, name }: ProxiedRoute): RouteTarget => ({
-  rules: [redirect(scheme === 'http' ? 'http' : 'https', name)],
+const toRedirectTarget = ({ scheme, name, access_log, owner }: ProxiedRoute): RouteTarget => ({
+  rules: [
+    ...(access_log ? loggedRouteRules(owner) : []),
+    redirect(scheme === 'http' ? 'http' : 'https', name),
+  ],
 })
 
-// The server is the router, which chooses a replica for each connection. A connection that is kept
-// would stick to a draining replica, so `pooled` reuses one only within the second that opened it.
-// `fresh` is for requests that must not be sent twice; its `tcp-ut` also ends an upload that is not read.
-export const BACKEND_DEFAULTS = `defaults pooled from common
-  http-reuse always
-  retry-on conn-failure empty-response
-  retries 3
-defaults fresh from common
-  http-reuse never
-  option http-server-close
-  retries 20`
-
-// `tcp-ut` replaces the count of keepalive probes. In 7 s there are five, so a lost one cuts nothing.
-const SERVER_OPTIONS = {
-  pooled: 'pool-conn-name date pool-low-conn 256 pool-purge-delay 1s tcp-ut 7s',
-  fresh: 'tcp-ut 60s',
-}
-
-const renderBackends = (id: string, { rules, server, users }: RouteTarget): string[] => [
+const renderBackends = (id: string, { rules, servers, users }: RouteTarget): string[] => [
   ...(users
     ? [`userlist ${id}`, ...users.map(({ name, hash }) => `  user ${name} password '${hash}'`)]
     : []),
-  ...Object.entries(SERVER_OPTIONS).flatMap(([kind, options]) => [
+  ...BACKEND_KINDS.flatMap((kind, index) => [
     `backend ${id}-${kind} from ${kind}`,
     ...(users ? [`  acl is_user http_auth(${id})`] : []),
-    ...rules.map((rule) => `  ${rule}`),
-    ...(server ? [`  server router ${server} ${options}`] : []),
+    ...[...rules, ...(servers?.[index] ?? [])].map((line) => `  ${line}`),
   ]),
 ]

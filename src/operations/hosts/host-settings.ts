@@ -2,13 +2,18 @@ import type { ApiBody } from '../../api/schema/components.ts'
 import { requireHost } from '../../connect/nodes/find-host.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
+import { warn } from '../../lib/terminal/screen.ts'
 import { pollUntil } from '../../lib/time.ts'
 import { isIngressSetting, MISSING_VARIABLES } from '../../spec/settings/host-settings.ts'
 import type { OperationContext } from '../context.ts'
 import { assertKnownToNode } from '../legacy/host-settings.ts'
 import { watchDefaultBinding } from './address/default-binding.ts'
 import { startHost } from './host-node.ts'
-import { checkFloatingAddress, loadIngressChanges } from './ingress-settings.ts'
+import {
+  checkFloatingAddress,
+  checkNamesInSettings,
+  loadIngressChanges,
+} from './ingress-settings.ts'
 
 export type SettingsView = ApiBody<'HostSettings'>
 
@@ -26,7 +31,9 @@ export const applyHostSettings = async (
 ): Promise<SettingsView> => {
   const settings = await loadIngressChanges(changes, context.cwd)
   const client = await startHost(context)
-  assertKnownToNode(await client.hosts(), Object.keys(settings))
+  const cluster = await client.hosts()
+  assertKnownToNode(cluster, Object.keys(settings))
+  for (const text of checkNamesInSettings(settings, cluster)) warn(context.err, printable(text))
   await checkFloatingAddress(client, settings['floating_address'])
   await client.post('/v1/settings', { settings })
   const listRebinding = settings['cluster_bind'] === '' ? watchDefaultBinding(client) : undefined

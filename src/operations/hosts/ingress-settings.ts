@@ -2,9 +2,17 @@
 import { resolve } from 'node:path'
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { CommandError } from '../../lib/command-error.ts'
-import { findPemCertificates, listInvalidSettings } from '../../spec/ingress/settings.ts'
+import { toServiceKey } from '../../lib/replica-key.ts'
+import {
+  findPemCertificates,
+  listInvalidSettings,
+  parseIngressSettings,
+} from '../../spec/ingress/settings.ts'
 import { isIngressSetting, MAX_SETTING_LENGTH } from '../../spec/settings/host-settings.ts'
+import { VERSIONED_KEYS } from '../../spec/versions/versioned-keys.ts'
 import { readTextFile, tryReadText } from '../../spec/yaml/read-file.ts'
+import type { PlacementView } from '../../views/placement-view.ts'
+import { refuseOlderHosts } from './refuse-older-hosts.ts'
 
 type Changes = Record<string, string>
 
@@ -32,6 +40,34 @@ const readAuthority = async (path: string): Promise<string> => {
   if (pem.length > MAX_SETTING_LENGTH)
     throw refuse(`the certificates of ${path} exceed ${MAX_SETTING_LENGTH / 1024} KiB`)
   return pem
+}
+
+/**
+ * Returns a warning for each name that matches nothing. Throws CommandError `conflict` if a host is too
+ * old for names: it would stop trusting the addresses beside them too.
+ */
+export const checkNamesInSettings = (
+  { trusted_proxies = '', default_certificate = '' }: Changes,
+  { hosts, replicas, ingress }: Pick<PlacementView, 'hosts' | 'replicas' | 'ingress'>,
+): string[] => {
+  const settings = parseIngressSettings({ trusted_proxies, default_certificate })
+  const [name, services = []] = [settings.defaultCertificate, settings.trustedProxies?.services]
+  const { since } = VERSIONED_KEYS['proxy-settings']
+  if (name) refuseOlderHosts(hosts, since, 'for default_certificate')
+  if (services.length > 0) refuseOlderHosts(hosts, since, 'for a service in trusted_proxies')
+  const deployed = replicas.map(({ project, service }) => toServiceKey(project, service))
+  const names = [name, name?.replace(/^[^.]+/, '*')]
+  const hasRoute = ingress?.urls.some((url) => url.certificate && names.includes(url.name))
+  return [
+    ...services
+      .filter((key) => !deployed.includes(key))
+      .map((key) => `trusted_proxies: no service ${key} runs; it is trusted once it does`),
+    ...(name && !hasRoute
+      ? [
+          `default_certificate: no route with HTTPS has the name ${name}, so nothing changes until one does`,
+        ]
+      : []),
+  ]
 }
 
 /** Throws CommandError `conflict` if a member has that address. */

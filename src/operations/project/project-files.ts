@@ -23,7 +23,7 @@ export const withProjectFiles = async <Result>(
   const diagnostics = createDiagnostics()
   const readFile = async (path: string): Promise<string | undefined> => {
     const bytes = await readSource(path, stdin)
-    return bytes && decode(bytes)
+    return bytes && decodeText(bytes)
   }
   try {
     const home = env['HOME'] ?? homedir()
@@ -68,7 +68,7 @@ const readUpToLimit = async (stdin: Stdin): Promise<Buffer> => {
 }
 
 /** UTF-8, unless a byte order mark says UTF-16, which is what `>` writes in Windows PowerShell. */
-const decode = (bytes: Buffer): string => {
+export const decodeText = (bytes: Buffer): string => {
   const mark = bytes.subarray(0, 2).toString('hex')
   const isUtf16 = ['fffe', 'feff'].includes(mark) && bytes.length % 2 === 0
   if (!isUtf16 || bytes.length > MAX_FILE_BYTES) return bytes.toString()

@@ -35,8 +35,14 @@ export type ComposeStandby = {
   failover?: { max_loss: string; after?: string }
 }
 
-/** `url` has its scheme, and two keys name secrets. The others of `ROUTE_KEYS` are in their stored form. */
-export type ComposeRoute = { url: string; port?: number; basic_auth?: string; certificate?: string }
+/** `url` has its scheme, two keys name secrets, and one a file. The others of `ROUTE_KEYS` are in their stored form. */
+export type ComposeRoute = {
+  url: string
+  port?: number
+  basic_auth?: string
+  certificate?: string
+  outage_page?: string
+}
 
 export type ComposeAcmeDns = {
   provider: string

@@ -24,13 +24,14 @@ export const createRouteCheck = (nowMs: number) => {
     return verdicts.get(id) ?? findCertificateProblem(pair, names, nowMs)
   }
   return (route: RouteDraft): { key: string; message: string }[] => {
-    const { scheme, users, allow, certificate } = route
+    const { scheme, users, allow, certificate, hsts } = route
     const lines = users?.map(({ name, hash }) => `${name}:${hash}`)
     return Object.entries({
       url: problemOf(parseRouteUrl(routeUrl(route))),
       redirect_from: findRedirectProblem(route),
       basic_auth: lines && problemOf(parseRouteUsers(lines.join('\n'))),
       allow: allow && findRangeProblem(allow),
+      hsts: hsts && scheme === 'http' && 'a URL with http:// cannot have it; remove one of them',
       certificate:
         certificate &&
         (scheme === 'http'

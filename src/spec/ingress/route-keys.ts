@@ -1,16 +1,20 @@
 // The keys of a route besides `url` and `port`. The type `Route`, the parser, the stored schema, the
 // manual and the plan of `up` follow from this table. CONTRIBUTING.md has the steps for a new key.
 import * as v from 'valibot'
+import { stableHash } from '../../lib/hash.ts'
 import { readonlyArray } from '../../lib/json-schemas.ts'
 import type { KeyDoc } from '../compose/extension-reference/key-doc.ts'
-import { setOf } from '../keys/value-parsers.ts'
+import { setOf, text } from '../keys/value-parsers.ts'
 import { boolean } from '../yaml/scalars.ts'
 import type { ValueParser } from '../yaml/value-parser.ts'
+import { ResponseHeadersSchema, responseHeaders } from './response-headers.ts'
 import { RouteNameSchema } from './route-url.ts'
 import {
   AddressRangeSchema,
   addressRange,
+  appProtocol,
   KeyPairSchema,
+  OutagePageSchema,
   RouteUserSchema,
   routeName,
   secretName,
@@ -25,6 +29,8 @@ type RouteKey<Value> = {
   isGuard?: true
   /** Its name in the Compose file, if that is another. */
   writtenAs?: string
+  /** It names a file, relative to the Compose file. */
+  isPath?: true
 } & (
   | { parser: ValueParser<NoInfer<Value>>; isReference?: never }
   /** The file names a secret or a file, which `readDeclaredRoutes` turns into the stored value. */
@@ -33,18 +39,21 @@ type RouteKey<Value> = {
 
 const routeKey = <Value>(key: RouteKey<Value>) => key
 
-/** By stored name, in the order of the manual. */
-export const ROUTE_KEYS = {
-  strip_path: routeKey({
+/** A key that is either on or absent. */
+const switchKey = (name: string, meaning: string) =>
+  routeKey({
     parser: boolean,
     stored: v.boolean(),
-    describe: () => 'strip_path',
-    doc: {
-      default: '`false`',
-      meaning:
-        "Removes the route's path from each request, and sends it in the header `X-Forwarded-Prefix`.",
-    },
-  }),
+    describe: () => name,
+    doc: { default: '`false`', meaning },
+  })
+
+/** By stored name, in the order of the manual. */
+export const ROUTE_KEYS = {
+  strip_path: switchKey(
+    'strip_path',
+    "Removes the route's path from each request, and sends it in the header `X-Forwarded-Prefix`. The app's redirects get it back.",
+  ),
   redirect_from: routeKey({
     parser: setOf(routeName),
     stored: readonlyArray(RouteNameSchema),
@@ -90,6 +99,53 @@ export const ROUTE_KEYS = {
       default: 'an automatic certificate',
       meaning:
         'Your own certificate. The secret has the chain and its unencrypted key, in PEM. It serves all paths of the name.',
+    },
+  }),
+  /** The text of the page. */
+  outage_page: routeKey({
+    parser: text,
+    isReference: true,
+    isPath: true,
+    stored: OutagePageSchema,
+    describe: (page) => `outage_page ${stableHash(page).slice(0, 6)}`,
+    doc: {
+      type: 'path of an HTML file of up to 30 KB',
+      default: 'a plain page',
+      meaning: 'What visitors get, within 3 s, while no replica answers or the service is stopped.',
+    },
+  }),
+  sticky: switchKey(
+    'sticky',
+    'Keeps each visitor on one replica, by a cookie or else by their address.',
+  ),
+  access_log: switchKey('access_log', 'Logs each request, for `serfnode logs --access`.'),
+  hsts: switchKey(
+    'hsts',
+    'Tells browsers to use only HTTPS for this name, for a year. It does not cover subdomains.',
+  ),
+  response_headers: routeKey({
+    parser: responseHeaders,
+    stored: ResponseHeadersSchema,
+    describe: (headers) =>
+      `response_headers ${Object.keys(headers).join(' ')} ${stableHash(headers).slice(0, 6)}`,
+    doc: {
+      type: 'map of up to 30 headers',
+      meaning:
+        'Sets these headers in each response, in place of the app\'s own. The value `""` removes a header.',
+    },
+  }),
+  compress: switchKey(
+    'compress',
+    'Compresses text, JSON, scripts and SVG with gzip, unless the app has. Event streams pass unchanged.',
+  ),
+  protocol: routeKey({
+    parser: appProtocol,
+    stored: v.picklist(['https', 'h2c']),
+    describe: (name) => `protocol ${name}`,
+    doc: {
+      default: '`http`',
+      meaning:
+        'What the app speaks at `port`: HTTP/1.1, or TLS with HTTP/1.1 or HTTP/2, or HTTP/2 without TLS, as most gRPC servers do.',
     },
   }),
 }

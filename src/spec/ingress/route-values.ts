@@ -2,6 +2,8 @@
 // Every stored text has a strict syntax, because it is written to the proxy's files.
 import * as v from 'valibot'
 import { ipFamily, isAddress, isCidr, normalizeIp } from '../../lib/ip.ts'
+import { transform } from '../yaml/combinators.ts'
+import { oneOf } from '../yaml/scalars.ts'
 import { Hint, scalar } from '../yaml/value-parser.ts'
 import { parseRouteUrl } from './route-url.ts'
 
@@ -46,3 +48,14 @@ export const RouteUserSchema = v.object({
 
 /** Both in PEM. The chain starts with the certificate of the key. */
 export const KeyPairSchema = v.object({ chain: v.string(), key: v.string() })
+
+/** The default is not stored. */
+export const appProtocol = transform(
+  oneOf(['http', 'https', 'h2c'] as const, 'http, https, or h2c for gRPC without TLS'),
+  (name) => (name === 'http' ? undefined : name),
+)
+
+/** With its headers, a page must fit into one of HAProxy's buffers. */
+export const MAX_PAGE_BYTES = 30_000
+
+export const OutagePageSchema = v.pipe(v.string(), v.minLength(1), v.maxBytes(MAX_PAGE_BYTES))

@@ -1,6 +1,7 @@
 // The settings of ingress that `serfnode host set` stores, and their syntax.
 import { contains, ipFamily, isAddress, isCidr, normalizeIp } from '../../lib/ip.ts'
 import type { IngressSettingName } from '../settings/host-settings.ts'
+import { parseRouteUrl } from './route-url.ts'
 
 export type IngressSettings = {
   /** Undefined for Let's Encrypt, and then the cluster signs local names itself. */
@@ -13,8 +14,14 @@ export type IngressSettings = {
   hasIpv6: boolean
   /** IPv4. */
   floatingAddress?: string
-  /** Load balancers in front of the hosts, and how they pass the visitor's address on. */
-  trustedProxies?: { ranges: readonly string[]; via: 'x-forwarded-for' | 'proxy-protocol' }
+  /** Load balancers in front of the hosts, and how they pass the visitor's address on. `services` has service keys. */
+  trustedProxies?: {
+    ranges: readonly string[]
+    services?: readonly string[]
+    via: 'x-forwarded-for' | 'proxy-protocol'
+  }
+  /** The name whose certificate a client gets that sends no SNI. */
+  defaultCertificate?: string
 }
 
 /** As users write them, except that `acme_ca` is the content of the file. */
@@ -65,15 +72,31 @@ const parseFloatingAddress: SettingParser = (text) =>
   isAddress(text, 4) &&
   !UNUSABLE_RANGES.some((range) => contains(range, text)) && { floatingAddress: text }
 
+const SERVICE_KEY = /^(?=[^/]*[a-z])[a-z\d][a-z\d_-]*\/[\w.-]+$/
+
 const parseTrustedProxies: SettingParser = (text) => {
   const via = /^proxy-protocol:/i.test(text) ? 'proxy-protocol' : 'x-forwarded-for'
-  const ranges = text
+  const parts = text
     .replace(new RegExp(`^${via}:`, 'i'), '')
     .split(',')
     .map((part) => part.trim())
+  const services = parts.filter((part) => via === 'x-forwarded-for' && SERVICE_KEY.test(part))
+  const ranges = parts
+    .filter((part) => !services.includes(part))
     .map((part) => (part.includes('/') ? part : `${part}/${ipFamily(part) === 4 ? 32 : 128}`))
   if (!ranges.every((range) => isCidr(range))) return false
-  return { trustedProxies: { ranges: ranges.map(normalizeIp), via } }
+  return {
+    trustedProxies: {
+      ranges: ranges.map(normalizeIp),
+      ...(services.length > 0 && { services }),
+      via,
+    },
+  }
+}
+
+const parseDefaultCertificate: SettingParser = (text) => {
+  const parsed = parseRouteUrl(text)
+  return 'name' in parsed && parsed.path === '' && { defaultCertificate: parsed.name }
 }
 
 export const INGRESS_SYNTAX: Readonly<
@@ -112,7 +135,12 @@ export const INGRESS_SYNTAX: Readonly<
   trusted_proxies: {
     parse: parseTrustedProxies,
     expected:
-      'addresses or ranges, such as 10.0.0.5,10.1.0.0/24 for X-Forwarded-For, or proxy-protocol:10.0.0.5',
+      'addresses, ranges or PROJECT/SERVICE, such as 10.1.0.0/24,shop/tunnel for X-Forwarded-For, or addresses and ranges after proxy-protocol:',
+    defaultText: 'none',
+  },
+  default_certificate: {
+    parse: parseDefaultCertificate,
+    expected: 'the name of a route, such as shop.example.com',
     defaultText: 'none',
   },
 }

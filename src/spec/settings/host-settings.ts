@@ -26,6 +26,7 @@ export const INGRESS_SETTING_NAMES = [
   'ingress_ipv6',
   'floating_address',
   'trusted_proxies',
+  'default_certificate',
 ] as const
 
 /** Also set by `host set`, and read only by `up`: `refuse` or `warn`, where nobody can be asked. */

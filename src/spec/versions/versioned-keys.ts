@@ -43,6 +43,12 @@ export const VERSIONED_KEYS = {
   members: { key: 'x-serfnode.members', since: '1.13.0', inService: (spec) => spec.members },
   primary: { key: 'x-serfnode.primary', since: '1.13.0', inService: (spec) => spec.primary },
   'short-failover': { key: 'failover.after below 2m', since: '1.13.0', inService: (spec) => failsOverEarly(spec) },
+  'outage-page': { key: 'outage_page in a route', since: '1.15.0', inRoute: (route) => route.outage_page },
+  sticky: { key: 'sticky in a route', since: '1.15.0', inRoute: (route) => route.sticky },
+  'access-log': { key: 'access_log in a route', since: '1.15.0', inRoute: (route) => route.access_log },
+  'response-rules': { key: 'hsts, response_headers or compress in a route', since: '1.15.0', inRoute: (route) => route.hsts || route.response_headers || route.compress },
+  'app-protocol': { key: 'protocol in a route', since: '1.15.0', inRoute: (route) => route.protocol },
+  'proxy-settings': { key: 'default_certificate, or a service in trusted_proxies', since: '1.15.0' },
 } as const satisfies Record<string, VersionedKey>
 
 export type Capability = keyof typeof VERSIONED_KEYS

@@ -94,6 +94,7 @@ const createVisitor = (address: string) => {
     const response = await start(url, sent)
     return {
       status: response.statusCode,
+      headers: response.headers,
       location: response.headers.location,
       body: await text(response),
     }
@@ -161,7 +162,7 @@ export const startProxy = async (name: string) => {
     })
   const route: typeof toRoute = (url, more) =>
     toRoute(url, { address: gateway, port: a.port, ...more })
-  return { address, gateway, a, b, deliver, load, route, ...createVisitor(address) }
+  return { name, address, gateway, a, b, deliver, load, route, ...createVisitor(address) }
 }
 
 export type TestProxy = Awaited<ReturnType<typeof startProxy>>

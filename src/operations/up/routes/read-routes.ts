@@ -1,4 +1,4 @@
-// Reads the routes of a Compose file with their secrets, before anything is started or built.
+// Reads the routes of a Compose file with their secrets and pages, before anything is started or built.
 
 import { CommandError } from '../../../lib/command-error.ts'
 import type { KeyPath } from '../../../spec/compose/compose-value.ts'
@@ -13,6 +13,7 @@ import { parseRouteUrl, type RouteLocation } from '../../../spec/ingress/route-u
 import { parseRouteUsers } from '../../../spec/ingress/route-users.ts'
 import { readSecretText } from '../../project/service-files.ts'
 import { throwIfAny } from '../checks.ts'
+import { readOutagePage } from './read-outage-page.ts'
 
 /** By service. `port` is absent if the file does not give it. */
 export type DeclaredRoutes = ReadonlyMap<
@@ -35,16 +36,20 @@ export const readDeclaredRoutes = async (
   const declared = new Map<string, RouteDraft[]>(selected.map((service) => [service, []]))
   for (const [service, routes] of declared) {
     const written = project.services[service]?.['x-serfnode']?.ingress ?? []
-    for (const [index, { url, basic_auth, certificate, ...rest }] of written.entries()) {
+    for (const [index, entry] of written.entries()) {
+      const { url, basic_auth, certificate, outage_page, ...rest } = entry
       const at = { service, index }
       const users = await readUsers(basic_auth, { ...at, key: 'basic_auth' })
       const pair = await readCertificate(certificate, { ...at, key: 'certificate' })
+      const page = outage_page ? await readOutagePage(outage_page) : {}
+      if (page.problem) problems.push({ ...at, key: 'outage_page', message: page.problem })
       const location = parseRouteUrl(url) as RouteLocation
       const route = {
         ...location,
         ...rest,
         ...(users && { users }),
         ...(pair && { certificate: pair }),
+        ...(page.text && { outage_page: page.text }),
       }
       problems.push(...check(route).map((fault) => ({ ...at, ...fault })))
       routes.push(route)

@@ -48,7 +48,7 @@ export const serviceExtension = (context: ParseContext): ValueParser<ServiceExte
     templates: listOf(template(context)),
     schedule,
     autoscale,
-    ingress,
+    ingress: ingress(context),
     members,
     primary,
   })

@@ -15,7 +15,7 @@ import { setOf } from '../../keys/value-parsers.ts'
 import { transform } from '../../yaml/combinators.ts'
 import { matching, portNumber } from '../../yaml/scalars.ts'
 import { Hint, listOf, scalar, shortOrLong, type ValueParser } from '../../yaml/value-parser.ts'
-import { isNull, mapEntries, report } from '../../yaml/yaml-value.ts'
+import { isNull, mapEntries, report, type YamlValue } from '../../yaml/yaml-value.ts'
 import type { ComposeAcmeDns, ComposeRoute } from '../policy-model.ts'
 import type { ParseContext } from './context.ts'
 import { struct, unlessBlank, variables } from './values.ts'
@@ -29,18 +29,22 @@ const url = scalar({
   },
 })
 
-const keyParsers = Object.fromEntries(ROUTE_KEY_LIST.map((key) => [key.writtenAs, key.parser]))
-
-const routeFields = shortOrLong<ComposeRoute>(
-  transform(url, (text) => ({ url: text })),
-  struct<Pick<ComposeRoute, 'url' | 'port'>>(
-    { url, port: portNumber(1), ...keyParsers },
-    { required: ['url'] },
-  ),
-)
+const routeFields = ({ resolve }: ParseContext): ValueParser<ComposeRoute> => {
+  const keyParsers = ROUTE_KEY_LIST.map(({ writtenAs, parser, isPath }) => [
+    writtenAs,
+    isPath ? unlessBlank(transform(parser, (path) => resolve(String(path)))) : parser,
+  ])
+  return shortOrLong<ComposeRoute>(
+    transform(url, (text) => ({ url: text })),
+    struct<Pick<ComposeRoute, 'url' | 'port'>>(
+      { url, port: portNumber(1), ...Object.fromEntries(keyParsers) },
+      { required: ['url'] },
+    ),
+  )
+}
 
 /** Elsewhere an empty key counts as absent, which here would open the route to everyone. */
-const route = transform(routeFields, (parsed, at) => {
+const refuseEmptyGuards = (parsed: ComposeRoute, at: YamlValue): ComposeRoute | undefined => {
   const guards = mapEntries(at)?.filter(({ key }) =>
     ROUTE_KEY_LIST.some(({ writtenAs, isGuard }) => isGuard && writtenAs === key),
   )
@@ -50,13 +54,15 @@ const route = transform(routeFields, (parsed, at) => {
   return empty
     ? report(empty.at, `${empty.key} is empty; fill it in, or remove it to admit everyone`)
     : parsed
-})
+}
 
-const routes = listOf(route, { allowSingle: true })
-
-export const ingress: ValueParser<ComposeRoute[]> = {
-  ...routes,
-  read: (value) => (isMap(value.node) ? transform(route, (one) => [one]) : routes).read(value),
+export const ingress = (context: ParseContext): ValueParser<ComposeRoute[]> => {
+  const route = transform(routeFields(context), refuseEmptyGuards)
+  const routes = listOf(route, { allowSingle: true })
+  return {
+    ...routes,
+    read: (value) => (isMap(value.node) ? transform(route, (one) => [one]) : routes).read(value),
+  }
 }
 
 const ENVIRONMENT_EXPECTED =

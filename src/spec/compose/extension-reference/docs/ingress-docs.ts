@@ -28,7 +28,7 @@ services:
       port: {
         default: 'the only TCP port in `expose` and `ports`, or else in the image',
         meaning:
-          'The port at which the containers serve HTTP/1.1. If the service has no health check, only its routed ports decide whether a replica is ready.',
+          'The port at which the containers serve HTTP. If the service has no health check, only its routed ports decide whether a replica is ready.',
       },
       ...Object.fromEntries(ROUTE_KEY_LIST.map(({ writtenAs, doc }) => [writtenAs, doc])),
     },
