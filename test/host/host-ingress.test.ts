@@ -52,7 +52,11 @@ const setUp = async () => {
           return host.view!
         },
       },
-      ingressExports: { addresses: () => world.addresses, isApplied: () => world.isApplied },
+      ingressExports: {
+        addresses: () => world.addresses,
+        hairpins: () => [],
+        isApplied: () => world.isApplied,
+      },
       deliverFile: (_, { text }) => {
         bundles.push(text)
         return world.reload()

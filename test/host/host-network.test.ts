@@ -7,6 +7,7 @@ import { createHostNetwork } from '../../src/host/network/host-network.ts'
 import type { RouterConfig, RouterStatus } from '../../src/network/router/router-config.ts'
 import type { TunnelIdentity } from '../../src/network/topology/topology.ts'
 import { splitSubnet } from '../../src/runtime/replicas/service-addresses.ts'
+import { parseIngressSettings } from '../../src/spec/ingress/settings.ts'
 import { NET } from '../scheduler/addresses/fixtures.ts'
 import { drainingEndpoint } from '../scheduler/simulated-network.ts'
 import { createMemoryStore, runHost, syncingView } from './fixtures.ts'
@@ -54,6 +55,7 @@ const setUp = (changes: Partial<HostNetworkOptions> = {}) => {
       tableProblem: () => undefined,
       usedAddresses: async () => ['10.0.0.9'],
     },
+    ingressSettings: () => parseIngressSettings({}),
     savedFacts: undefined,
     onChange: () => {},
     onDrainChange: () => {},

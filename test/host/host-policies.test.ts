@@ -34,7 +34,7 @@ const setUp = (t: TestContext, services?: Record<string, ServiceSpec>) => {
       return 'it answered 503'
     },
     deliverFile: async () => undefined,
-    ingressExports: { addresses: () => ({}), isApplied: () => true },
+    ingressExports: { addresses: () => ({}), hairpins: () => [], isApplied: () => true },
     remoteEngines: () => [],
     pauses: createOwnPauses(),
     state,

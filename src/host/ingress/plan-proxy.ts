@@ -1,12 +1,14 @@
 import type { Table } from '../../cluster/store/table.ts'
 import type { ProxyInput } from '../../network/ingress/proxy-input.ts'
 import type { AddressesByKey } from '../../network/topology/assign-addresses.ts'
+import { slotKey } from '../../network/topology/export-addresses.ts'
 import { clusterNetworks } from '../../scheduler/addresses/cluster-networks.ts'
 import { subnetsOf } from '../../scheduler/addresses/subnets.ts'
 import { chooseCertificates, readThumbprint } from '../../scheduler/ingress/certificates.ts'
 import { findServingTargets } from '../../scheduler/ingress/proxy-digest.ts'
 import { readRoutes, routeOwner } from '../../scheduler/ingress/routes.ts'
 import { readIngressSettings } from '../../scheduler/ingress/settings.ts'
+import { listStickySlots } from '../../scheduler/ingress/sticky-slots.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import { INGRESS_NETWORK } from '../../spec/ingress/system-project.ts'
 
@@ -17,13 +19,22 @@ export const planProxyInput = (
   addresses: AddressesByKey,
 ): { input: ProxyInput; problem?: string } => {
   const routes = readRoutes(table, view.state)
-  const serving = new Map(
-    [...findServingTargets(view)].map(([key, target]) => [key, addresses[target]]),
-  )
-  const unreached = [...serving].flatMap(([key, address]) => (address ? [] : key))
+  const [serving, slots] = [findServingTargets(view), listStickySlots(view)]
+  const toService = (owner: string) => {
+    const target = serving.get(owner) ?? ''
+    const replicas = slots.get(target)?.flatMap((slot) => {
+      const address = addresses[slotKey(target, slot)]
+      return address ? { slot, address } : []
+    })
+    return { owner, address: addresses[target], replicas }
+  }
+  const unreached = [...serving].flatMap(([key, target]) => {
+    const { address, replicas } = toService(key)
+    return address && replicas?.length === slots.get(target)?.length ? [] : key
+  })
   return {
     input: {
-      routes: routes.map((route) => ({ ...route, address: serving.get(routeOwner(route)) })),
+      routes: routes.map((route) => ({ ...route, ...toService(routeOwner(route)) })),
       certificates: chooseCertificates(table, routes, table.now()),
       thumbprint: readThumbprint(table),
       settings: readIngressSettings(table),

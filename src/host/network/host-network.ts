@@ -6,6 +6,7 @@ import type { LegacyService } from '../../network/legacy/proxied-replicas.ts'
 import type { Router } from '../../network/router/router.ts'
 import type { RouterConfig, TunnelConfig } from '../../network/router/router-config.ts'
 import type { AddressesByKey } from '../../network/topology/assign-addresses.ts'
+import { planHairpins } from '../../network/topology/hairpins.ts'
 import type { LinkAddresses } from '../../network/topology/link-addresses.ts'
 import {
   awaitsBackends,
@@ -32,8 +33,10 @@ import {
 import { toTopology } from '../../scheduler/addresses/topology.ts'
 import { findAbsentPeers } from '../../scheduler/fencing.ts'
 import { type ClusterView, lacksRecords } from '../../scheduler/view.ts'
+import type { IngressSettings } from '../../spec/ingress/settings.ts'
 import { INGRESS_NETWORK, PROXY_SERVICE } from '../../spec/ingress/system-project.ts'
 import { listDroppedDrains } from './dropped-drains.ts'
+import { toHairpinTopology } from './hairpin-topology.ts'
 import type { HostNames } from './host-names.ts'
 import type { PortSupervisor } from './host-ports.ts'
 import { createHostPorts } from './host-ports.ts'
@@ -60,6 +63,7 @@ export type HostNetworkOptions = {
   lostPeers: ReturnType<typeof createLostPeerWatch>
   names: Pick<HostNames, 'update'>
   portSupervisor: PortSupervisor
+  ingressSettings(): IngressSettings
   /** What this host reported before the agent started. */
   savedFacts: HostNetworkFacts | undefined
   /** Called when `facts` would give another result. */
@@ -91,6 +95,7 @@ export const createHostNetwork = (options: HostNetworkOptions) => {
   let planned: RouterConfig | undefined
   let links: LinkAddresses | undefined
   let ingressAddresses: AddressesByKey = {}
+  let hairpins: ReturnType<typeof planHairpins> = { proxy: [] }
   let problems: readonly string[] = []
   let unroutedPeers = options.savedFacts?.unroutedPeers ?? []
   let tunnelConfig: TunnelConfig | undefined
@@ -99,7 +104,10 @@ export const createHostNetwork = (options: HostNetworkOptions) => {
 
   const update = (input: HostNetworkInput): void => {
     const { view, assignments, observed, memberAddresses, legacyServices } = input
-    const topology = toTopology(view)
+    const topology = {
+      ...toTopology(view),
+      ...toHairpinTopology(view, memberAddresses, options.ingressSettings),
+    }
     const { context, problems: nameProblems } = names.update({
       legacyServices,
       isObserved: observed !== undefined,
@@ -110,6 +118,7 @@ export const createHostNetwork = (options: HostNetworkOptions) => {
     })
     links = context.links
     ingressAddresses = context.exports[INGRESS_NETWORK] ?? {}
+    hairpins = planHairpins(topology, context)
     // A router that outlived the previous node keeps its configuration until this one knows as much.
     if (!observed || lacksRecords(view)) return
     const { applied } = router.status()
@@ -123,7 +132,15 @@ export const createHostNetwork = (options: HostNetworkOptions) => {
     const awaited = findAwaitedRouters(view, drains)
     if (!isDeepStrictEqual(awaited, awaitedRouters)) options.onDrainChange()
     awaitedRouters = awaited
-    ports.update({ view, topology, assignments, observed, linkOf: context.links.ofService })
+    const hairpinsOf = (key: string) => (key === PROXY_SERVICE ? hairpins.table : undefined)
+    ports.update({
+      view,
+      topology,
+      assignments,
+      observed,
+      linkOf: context.links.ofService,
+      hairpinsOf,
+    })
     absentPeers.update(findAbsentPeers(view))
     // A router that has yet to get its routes would find every peer silent.
     if (applied) options.lostPeers.update(toWatchedPeers(view, topology.peers))
@@ -198,6 +215,7 @@ export const createHostNetwork = (options: HostNetworkOptions) => {
   const ingressExports = {
     /** By service key: where this host's proxy reaches the services with a route. */
     addresses: (): AddressesByKey => ingressAddresses,
+    hairpins: () => hairpins.proxy,
     /** Whether the router has these addresses, and the host's ports lead to the proxy. */
     isApplied: (): boolean => {
       const applied = new Set(

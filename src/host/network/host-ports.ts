@@ -23,7 +23,7 @@ type HostPortsOptions = {
   onChange(): void
 }
 
-type HostPortsInput = Pick<PortsInput, 'assignments' | 'observed' | 'linkOf'> & {
+type HostPortsInput = Pick<PortsInput, 'assignments' | 'observed' | 'linkOf' | 'hairpinsOf'> & {
   view: ClusterView
   topology: Topology
 }

@@ -45,15 +45,15 @@ export const createHostIngress = (context: IngressContext) => {
   /** Renders after a change, and once a minute, because the choice of certificates depends on the time. */
   const render = (view: ClusterView): RenderedProxy => {
     const digest = computeProxyDigest(table, view)
-    const addresses = ingressExports.addresses()
+    const [addresses, hairpins] = [ingressExports.addresses(), ingressExports.hairpins()]
     const minute = Math.floor(context.now() / RESYNC_MS)
-    const key = JSON.stringify([digest, addresses, listHiddenRanges(view), minute])
+    const key = JSON.stringify([digest, addresses, hairpins, listHiddenRanges(view), minute])
     if (rendered?.key === key) return rendered
     const { input, problem = listRefused(input)[0] } = planProxyInput(table, view, addresses)
     rendered = {
       key,
       digest,
-      bundle: renderProxyBundle(input),
+      bundle: renderProxyBundle({ ...input, hairpins }),
       thumbprint: input.thumbprint,
       problem,
       heldUntil: lacksLocalCertificate(input)

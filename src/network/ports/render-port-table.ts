@@ -7,6 +7,7 @@
 // one is silent too, it goes to the forwarder.
 import { type IpFamily, ipFamily, normalizeIp } from '../../lib/ip.ts'
 import type { PortRoute } from './port-route.ts'
+import { renderHairpins } from './render-hairpins.ts'
 
 const FAMILIES = [4, 6] as const
 const IP = { 4: 'ip', 6: 'ip6' } as const
@@ -32,6 +33,7 @@ export const renderPortTable = (
   if (routes.length === 0) return ''
   const mostBackends = Math.max(...routes.map(({ backends }) => backends.length))
   const synSets = ['retried', ...Array.from({ length: mostBackends }, (_, i) => `tried${i}`)]
+  const hairpins = renderHairpins(routes)
   return [
     block('ct timeout first_try', ['protocol tcp', 'policy = { syn_sent: 1 }']),
     block('ct timeout second_try', ['protocol tcp', 'policy = { syn_sent: 2 }']),
@@ -47,7 +49,8 @@ export const renderPortTable = (
     ]),
     block('chain prerouting', [
       `type nat hook prerouting priority ${NAT_PRIORITY}`,
-      // Docker's firewall separates its bridges, so containers go through Docker's own proxy.
+      ...(hairpins?.dnat ?? []),
+      // Docker's firewall separates its bridges, so other containers go through Docker's own proxy.
       ...[DOCKER_BRIDGES, ...bridges.filter(isInterfaceName).map((name) => [name])].map(
         (names) => `iifname { ${names.map((name) => `"${name}"`).join(', ')} } return`,
       ),
@@ -58,11 +61,19 @@ export const renderPortTable = (
       'fib daddr type local jump ports',
     ]),
     ...hideFailures(),
+    ...(hairpins ? hairpinChains(hairpins) : []),
   ].join('\n')
 }
 
 const block = (head: string, lines: readonly string[]): string =>
   [`${head} {`, ...lines.map((line) => `  ${line};`), '}'].join('\n')
+
+const hairpinChains = ({ masquerade, guard }: { masquerade: string; guard: string }): string[] => [
+  block('chain hairpin_source', ['type nat hook postrouting priority srcnat - 1', masquerade]),
+  ...['prerouting', 'output'].map((hook) =>
+    block(`chain hairpin_${hook}`, [`type filter hook ${hook} priority mangle`, guard]),
+  ),
+]
 
 const isInterfaceName = (name: string): boolean => /^[\w.-]{1,15}$/.test(name)
 

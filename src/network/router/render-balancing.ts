@@ -4,6 +4,7 @@
 // from the client while there is another backend to try, and conntrack forgets an unanswered SYN
 // within that second. The repeated SYN is recognized by its port and sequence number.
 import { chain, ip, ruleForEachFamily } from './nft-syntax.ts'
+import { renderHairpins } from './render-hairpins.ts'
 import type { RouterLayout } from './router-layout.ts'
 
 /** A connection's mark is the index of its first backend, plus one of these for the attempts left. */
@@ -41,6 +42,7 @@ export const renderBalancing = (layout: RouterLayout): string[] => [
   ...chain('balance', [
     'type nat hook prerouting priority dstnat',
     ...renderTransitEcho(layout),
+    ...renderHairpins(layout).dnat,
     'icmp type echo-request accept',
     'icmpv6 type echo-request accept',
     `${IS_SYN} ct mark set ${SYN} map @first_attempts goto retry`,

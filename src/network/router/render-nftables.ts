@@ -2,6 +2,7 @@ import { contains } from '../../lib/ip.ts'
 import { COUNTER_RULES, COUNTER_SETS } from './connection-counts.ts'
 import { chain, ip, ruleForEachFamily } from './nft-syntax.ts'
 import { renderBalancing } from './render-balancing.ts'
+import { renderHairpins } from './render-hairpins.ts'
 import { LINK_RANGE } from './router-config.ts'
 import type { RouterLayout, Subnet } from './router-layout.ts'
 
@@ -21,7 +22,7 @@ export const renderNftables = (layout: RouterLayout): string[] => [
     ...renderIsolation(layout),
     ...renderBalancing(layout),
     ...renderInput(layout),
-    ...renderSourceNat(layout),
+    ...renderSourceNat(layout, renderHairpins(layout).snat),
     ...renderErrorSource(layout),
   ].map((line) => `  ${line}`),
   '}',
@@ -82,7 +83,10 @@ const renderInput = ({ uplink, subnets, virtual }: RouterLayout): string[] => [
   ]),
 ]
 
-const renderSourceNat = ({ uplink, subnets, masqueraded }: RouterLayout): string[] => [
+const renderSourceNat = (
+  { uplink, subnets, masqueraded }: RouterLayout,
+  hairpinRules: readonly string[],
+): string[] => [
   ...chain(
     'to_tunnel',
     subnets.flatMap((subnet) => renderTransit(subnet, masqueraded)),
@@ -90,6 +94,7 @@ const renderSourceNat = ({ uplink, subnets, masqueraded }: RouterLayout): string
   ...chain('source_nat', [
     'type nat hook postrouting priority srcnat',
     `oifname ${TUNNEL} goto to_tunnel`,
+    ...hairpinRules,
     // A local backend would answer the client directly, from an address that the client did not call.
     ...[uplink, ...subnets]
       .filter(isAttached)

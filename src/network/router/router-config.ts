@@ -80,10 +80,18 @@ export type TunnelConfig = {
   mtu?: number
 }
 
+/** Connections from a network's gateway to the router's port `via` go to `backend`, and get the kind's `source`. IPv4. */
+export type RouterHairpins = {
+  backend: string
+  networks: readonly { gateway: string; router: string }[]
+  kinds: readonly { source: string; ports: readonly { via: number; target: number }[] }[]
+}
+
 export type RouterConfig = {
   networks: readonly RouterNetwork[]
   virtualAddresses: readonly VirtualAddress[]
   views: readonly DnsView[]
+  hairpins?: RouterHairpins
   /**
    * Addresses on hosts whose routes may be outdated. Connections to them come from `transit`, because
    * such a host would send its replies to where the client's address used to be.

@@ -8,7 +8,12 @@ import {
   isCidr,
   normalizeIp,
 } from '../../lib/ip.ts'
-import { LINK_RANGE, type RouterConfig, type RouterNetwork } from './router-config.ts'
+import {
+  LINK_RANGE,
+  type RouterConfig,
+  type RouterHairpins,
+  type RouterNetwork,
+} from './router-config.ts'
 
 /** The network through which the router reaches the node, the outside and other hosts. */
 export type RouterUplink = {
@@ -38,6 +43,7 @@ export type RouterLayout = {
   /** `peer` is the public key of the host that has the address. */
   remote: { address: string; subnet: Subnet; peer: string }[]
   masqueraded: string[]
+  hairpins?: RouterHairpins | undefined
 }
 
 export const toRouterLayout = (config: RouterConfig, uplink: RouterUplink): RouterLayout => {
@@ -69,8 +75,16 @@ export const toRouterLayout = (config: RouterConfig, uplink: RouterUplink): Rout
     virtual: uniqueByAddress(virtual),
     remote: uniqueByAddress(remote),
     masqueraded: validAddresses(config.masqueraded ?? []),
+    hairpins: config.hairpins && areValid(config.hairpins) ? config.hairpins : undefined,
   }
 }
+
+const areValid = ({ backend, networks, kinds }: RouterHairpins): boolean =>
+  [
+    backend,
+    ...networks.flatMap(({ gateway, router }) => [gateway, router]),
+    ...kinds.map(({ source }) => source),
+  ].every((address) => isAddress(address, 4))
 
 export const validRanges = (ranges: readonly string[]): string[] =>
   ranges.filter((range) => isAddress(range) || isCidr(range)).map(normalizeIp)

@@ -1,10 +1,11 @@
 // The one exception to isolation: roles and services on a default network have an address in the
 // `exportRange` of every other network, which the router translates. The network of the
-// ingress proxies has the services with a route there, and nothing else.
+// ingress proxies has the services with a route there, their sticky slots, and the sources of hairpins.
 
 import { serviceKeyOf } from '../../lib/replica-key.ts'
 import { INGRESS_NETWORK } from '../../spec/ingress/system-project.ts'
 import { type AddressesByKey, assignAddresses } from './assign-addresses.ts'
+import { listHairpinKeys } from './hairpins.ts'
 import type { ExportAddresses, ProxyTarget, RouterContext } from './router-context.ts'
 import { findAttachment, findExportedAttachment, type NetworksByName } from './services.ts'
 import type { Topology, TopologyNetwork } from './topology.ts'
@@ -52,8 +53,7 @@ const listExports = (
   known: { topology: Topology; networks: NetworksByName; proxyTargets: readonly ProxyTarget[] },
 ): string[] => {
   const { topology, networks } = known
-  if (name === INGRESS_NETWORK)
-    return topology.services.filter(({ hasRoute }) => hasRoute).map(serviceKeyOf)
+  if (name === INGRESS_NETWORK) return listIngressExports(topology)
   const proxyTargets = known.proxyTargets.filter(
     (target) => target.networks?.includes(name) ?? true,
   )
@@ -68,6 +68,16 @@ const listExports = (
   const targetKeys = new Set([...own, ...proxyTargets].map(({ key }) => key))
   return [...targetKeys, ...services.map(serviceKeyOf)]
 }
+
+const listIngressExports = (topology: Topology): string[] => {
+  const routed = topology.services.filter(({ hasRoute }) => hasRoute)
+  const slots = routed.flatMap((service) =>
+    (service.stickySlots ?? []).map((slot) => slotKey(serviceKeyOf(service), slot)),
+  )
+  return [...routed.map(serviceKeyOf), ...listHairpinKeys(topology), ...slots]
+}
+
+export const slotKey = (serviceKey: string, slot: string): string => `${serviceKey}/${slot}`
 
 const MAX_EXAMPLES = 3
 

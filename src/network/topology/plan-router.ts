@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { contains } from '../../lib/ip.ts'
 import type { RouterConfig, RouterNetwork, RouterStatus } from '../router/router-config.ts'
 import { planDnsViews } from './dns-views.ts'
+import { planHairpins } from './hairpins.ts'
 import type { RouterContext } from './router-context.ts'
 import { listAddresses } from './services.ts'
 import type { Topology, TopologyNetwork, TopologyPeer } from './topology.ts'
@@ -11,11 +12,17 @@ import { planVirtualAddresses } from './virtual-addresses.ts'
 export const planRouter = (topology: Topology, context: RouterContext): RouterConfig => {
   const networks = new Map(topology.networks.map((network) => [network.name, network]))
   const masqueraded = topology.peers.filter(keepsOldRoutes).flatMap(({ addresses }) => addresses)
+  const hairpins = planHairpins(topology, context)
   return {
     networks: topology.networks.map((network) =>
       toRouterNetwork(network, context.dockerIds.get(network.name)),
     ),
-    virtualAddresses: planVirtualAddresses(topology.services, networks, context),
+    virtualAddresses: [
+      ...planVirtualAddresses(topology.services, networks, context),
+      // So that the router answers ARP for them.
+      ...hairpins.proxy.map(({ source }) => ({ address: source, backends: [] })),
+    ],
+    ...(hairpins.router && { hairpins: hairpins.router }),
     views: planDnsViews(topology.services, networks, context),
     ...(masqueraded.length > 0 && { masqueraded }),
   }

@@ -57,6 +57,8 @@ export type TopologyEndpoint = ContainerEndpoint & {
   location: 'local' | 'remote' | 'lost'
   /** Its service has a primary, and the service's addresses do not lead to this container. */
   isSecondary?: boolean | undefined
+  /** Which of its service's `stickySlots` it fills. */
+  slot?: string
 }
 
 export type TopologyService = {
@@ -77,6 +79,8 @@ export type TopologyService = {
   usesApi?: boolean
   /** The proxies of ingress may reach it, on any of its networks. */
   hasRoute?: boolean
+  /** With a sticky route: a name for each desired replica. */
+  stickySlots?: readonly string[]
   /** Only its primary may serve, so a former backend loses the connections that came through its name. */
   hasPrimary?: boolean
   endpoints: readonly TopologyEndpoint[]
@@ -101,4 +105,6 @@ export type Topology = {
   services: readonly TopologyService[]
   /** The other hosts. */
   peers: readonly TopologyPeer[]
+  /** Present if the ingress proxy must know which containers of this host call it. See hairpins.ts. */
+  hairpin?: { hostAddresses: readonly string[]; trustedServices: readonly string[] }
 }

@@ -2,12 +2,13 @@ import { serviceKeyOf } from '../../lib/replica-key.ts'
 import { INGRESS_NETWORK } from '../../spec/ingress/system-project.ts'
 import { findLegacyBackend } from '../legacy/proxied-replicas.ts'
 import type { VirtualAddress } from '../router/router-config.ts'
+import { slotKey } from './export-addresses.ts'
 import type { RouterContext } from './router-context.ts'
 import { selectBackends } from './select-endpoints.ts'
 import { answersForService, findExportedAttachment, type NetworksByName } from './services.ts'
 import type { Addresses, TopologyEndpoint, TopologyService } from './topology.ts'
 
-type Backend = Pick<TopologyEndpoint, 'state' | 'location' | 'isSecondary'> & {
+type Backend = Pick<TopologyEndpoint, 'state' | 'location' | 'isSecondary' | 'slot'> & {
   addresses: Addresses
 }
 type Target = Omit<VirtualAddress, 'address'>
@@ -59,13 +60,26 @@ const planEntryAddresses = (
     const own = network === undefined ? undefined : addresses[network]
     return own ? { ...endpoint, addresses: own } : []
   })
-  const backends = selectBackends([
+  const backends = selectBackends<Backend>([
     ...replicas,
     ...findLegacyBackend(service, context.legacyBackends),
   ])
-  return entries.flatMap((address) =>
-    address ? { address, ...toTarget(service, backends, 'ipv4') } : [],
-  )
+  const slots = (service.stickySlots ?? []).flatMap((slot) => {
+    const address = context.exports[INGRESS_NETWORK]?.[slotKey(key, slot)]
+    const target = toTarget(
+      service,
+      backends.filter((backend) => backend.slot === slot),
+      'ipv4',
+    )
+    // A replica and its successor are both ready for a moment. All hosts choose the same one.
+    return address ? { address, ...target, backends: target.backends.slice(0, 1) } : []
+  })
+  return [
+    ...entries.flatMap((address) =>
+      address ? { address, ...toTarget(service, backends, 'ipv4') } : [],
+    ),
+    ...slots,
+  ]
 }
 
 const planExportAddresses = (

@@ -1,6 +1,7 @@
 // What this host has to do for the published ports of each service on cluster networks. Pure.
 
 import { toServiceKey } from '../../lib/replica-key.ts'
+import type { HairpinRoutes } from '../../network/ports/port-route.ts'
 import { clusterPorts } from '../../spec/service/host-ports.ts'
 import type { PublishedPort } from '../../spec/service/networking.ts'
 import type { HostAssignments, ServiceAssignment } from '../replicas/assignments.ts'
@@ -17,6 +18,7 @@ export type PortsInput = {
   isFirstElsewhere(serviceKey: string): boolean
   /** The number of ready replicas on other hosts. */
   readyElsewhere(serviceKey: string): number
+  hairpinsOf?(serviceKey: string): HairpinRoutes | undefined
 }
 
 export type DesiredPorts = {
@@ -38,6 +40,7 @@ export type DesiredPorts = {
   /** For each local replica that gets new connections. */
   backends: readonly (readonly LocalBackend[])[]
   hasAlternative: boolean
+  hairpins?: HairpinRoutes
 }
 
 export const toDesiredPorts = (input: PortsInput): DesiredPorts[] =>
@@ -55,6 +58,7 @@ export const toDesiredPorts = (input: PortsInput): DesiredPorts[] =>
       const backends = spec.primary ? [] : findLocalBackends(replicas, readyElsewhere)
       const isServing = replicas.some(({ container }) => container?.State.Running)
       const owner = chooseOwner(assignment, input.isFirstElsewhere(service), isServing)
+      const hairpins = input.hairpinsOf?.(service)
       return {
         service,
         version: spec.version,
@@ -64,6 +68,7 @@ export const toDesiredPorts = (input: PortsInput): DesiredPorts[] =>
         ownPorts: owner === 'replica' ? findOwnPorts(replicas) : [],
         backends,
         hasAlternative: backends.length + readyElsewhere > 1,
+        ...(hairpins && { hairpins }),
       }
     }),
   )

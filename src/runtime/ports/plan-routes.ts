@@ -20,7 +20,7 @@ export const planRoutes = (
   )
 
 const routeService = (
-  { backends: replicas, hasAlternative }: DesiredPorts,
+  { backends: replicas, hasAlternative, hairpins }: DesiredPorts,
   forwarders: readonly ObservedForwarder[],
 ): PortRoute[] => {
   const candidates = replicas
@@ -47,6 +47,7 @@ const routeService = (
       ports: [],
       backends,
       hasAlternative,
+      ...(hairpins && ipFamily(address) === 4 && { hairpins }),
     }
     route.ports.push({ published: port, target })
     routes.set(key, route)

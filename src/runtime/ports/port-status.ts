@@ -49,13 +49,15 @@ export const toServicePorts = (
   return {
     configHash,
     isSettled: desired.owner === 'replica' || hasForwarders,
-    isRerouting:
-      held.length > 0 && stableHash(state?.desired.backends) !== stableHash(desired.backends),
+    isRerouting: held.length > 0 && hashRoutes(state?.desired) !== hashRoutes(desired),
     ...(error !== undefined && { error }),
     absentAddresses: [...new Set(failures.flatMap(({ absentAddress }) => absentAddress ?? []))],
     open: toOpenPorts([...desired.ownPorts, ...held]),
   }
 }
+
+const hashRoutes = (ports: DesiredPorts | undefined): string =>
+  stableHash([ports?.backends, ports?.hairpins])
 
 const toOpenPorts = (bound: readonly BoundPort[]): OpenPort[] => {
   const ports = bound.map(({ address, port, target, protocol }) => ({

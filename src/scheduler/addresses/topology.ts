@@ -1,7 +1,7 @@
 // Derives the topology from the replicated state. What hosts report about their containers counts
 // only as far as they own the addresses.
 
-import { replicaKeyOfId, splitServiceKey } from '../../lib/replica-key.ts'
+import { parseReplicaId, replicaKeyOfId, splitServiceKey } from '../../lib/replica-key.ts'
 import type {
   Addresses,
   ContainerEndpoint,
@@ -15,6 +15,7 @@ import { type NetworkLayout, withIpv6 } from '../../spec/service/network-layout.
 import { toCatalogPorts } from '../catalog-ports.ts'
 import { PHASE_RANKS } from '../claim-precedence.ts'
 import { isLeftBehind } from '../custody/handovers.ts'
+import { listStickySlots, toSlotName } from '../ingress/sticky-slots.ts'
 import { isDown } from '../liveness.ts'
 import { findPrimary } from '../members/primary.ts'
 import { listMembers } from '../members/ready-members.ts'
@@ -47,7 +48,8 @@ export const toTopology = (view: ClusterView): Topology => {
     networks.set(name, { ...network, owners: findOwners(network, state.hosts) })
   }
   const context = { view, networks, addressHosts: findAddressHosts(view, networks) }
-  const endpoints = collectEndpoints(context)
+  const sticky = listStickySlots(view)
+  const endpoints = collectEndpoints(context, sticky)
   const routed = new Set(findRouteTargets(state).values())
   return {
     networks: [...networks.values()]
@@ -55,7 +57,9 @@ export const toTopology = (view: ClusterView): Topology => {
       .sort((a, b) => (a.name < b.name ? -1 : 1)),
     services: [...state.services].flatMap(([key, record]) => {
       const service = toService(key, record, endpoints.get(key) ?? [], context)
-      return service && routed.has(key) ? { ...service, hasRoute: true } : (service ?? [])
+      if (!service || !routed.has(key)) return service ?? []
+      const stickySlots = sticky.get(key)
+      return { ...service, hasRoute: true, ...(stickySlots && { stickySlots }) }
     }),
     peers: toPeers(context),
   }
@@ -156,7 +160,10 @@ const compareRanks = (a: readonly number[], b: readonly number[]): number =>
   a.reduce((order, value, index) => order || value - (b[index] ?? 0), 0)
 
 /** By service key. */
-const collectEndpoints = (context: TopologyContext): Map<string, TopologyEndpoint[]> => {
+const collectEndpoints = (
+  context: TopologyContext,
+  sticky: ReadonlyMap<string, unknown>,
+): Map<string, TopologyEndpoint[]> => {
   const { self, state, liveness } = context.view
   const groups = new Map<string, TopologyEndpoint[]>()
   const readyOwners = findReadyOwners(context.view)
@@ -168,6 +175,10 @@ const collectEndpoints = (context: TopologyContext): Map<string, TopologyEndpoin
     const primary = primaries.get(endpoint.service)
     const isChosen = primary?.key === replicaKeyOfId(endpoint.id) && primary.owner?.host === hostId
     return !(isChosen && endpoint.isPrimary)
+  }
+  const toSlot = ({ id, service }: ContainerEndpoint, hostId: string): string => {
+    const isGlobal = state.services.get(service)?.spec.placement.is_global
+    return toSlotName(parseReplicaId(id).number, isGlobal ? hostId : undefined)
   }
   for (const [id, host] of state.hosts) {
     const remote = isDown(liveness.get(id)) ? 'lost' : 'remote'
@@ -181,6 +192,7 @@ const collectEndpoints = (context: TopologyContext): Map<string, TopologyEndpoin
         ...endpoint,
         ...(isSuperseded && { state: 'draining' }),
         ...(isSecondary(endpoint, id) && { isSecondary: true }),
+        ...(sticky.has(endpoint.service) && { slot: toSlot(endpoint, id) }),
         addresses: ownedAddresses(endpoint, id, context),
         location,
       })

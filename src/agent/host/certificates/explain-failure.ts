@@ -2,12 +2,12 @@
 
 import { AcmeError, isSecondaryValidation } from '../../../drivers/acme/errors.ts'
 import { describeError } from '../../../lib/errors.ts'
-import { isAddress, normalizeIp } from '../../../lib/ip.ts'
+import { normalizeIp } from '../../../lib/ip.ts'
 import type { NextStep } from '../../../lib/steps.ts'
 import { HOUR_MS } from '../../../policies/certificates/limits.ts'
 import type { FailedOrder } from '../../../policies/certificates/order-records.ts'
+import { listHostAddresses } from '../../../scheduler/host-addresses.ts'
 import type { HostProxy } from '../../../scheduler/ingress/proxies.ts'
-import { LOGIN_LABEL } from '../../../spec/compose/cluster-name.ts'
 import type { IngressSettings } from '../../../spec/ingress/settings.ts'
 
 export type FailureFacts = {
@@ -93,7 +93,9 @@ const describeTarget = (
   { hosts, settings }: FailureFacts,
 ): { text: string; step?: string; isGuess?: true } => {
   if (address === settings.floatingAddress) return { text: `the floating address ${address}` }
-  const [host, other] = hosts.filter((each) => listAddresses(each).includes(normalizeIp(address)))
+  const [host, other] = hosts.filter((each) =>
+    listHostAddresses(each.address, each.labels).includes(normalizeIp(address)),
+  )
   // Behind NAT or a load balancer, hosts share an address, or do not know it.
   if (!host || other)
     return {
@@ -106,11 +108,4 @@ const describeTarget = (
     return { text: `${text}, which is down`, step: 'start it, or remove its DNS record' }
   if (host.state === 'current' || host.state === 'outdated') return { text }
   return { text: `${text}, whose proxy does not work`, step: 'repair that proxy first' }
-}
-
-/** A login is `[USER@]HOST[:PORT]`. One with a name is of no use, since that may be the site's own. */
-const listAddresses = ({ address, labels = {} }: HostFacts): string[] => {
-  const login = /^(?:.*@)?(?:\[(.+)\]|([^:]+))(?::\d+)?$/.exec(labels[LOGIN_LABEL] ?? '')
-  const texts = [address, labels['public_address'], login?.[1] ?? login?.[2]]
-  return texts.flatMap((text) => (text && isAddress(text) ? normalizeIp(text) : []))
 }

@@ -1,0 +1,25 @@
+import { ipFamily } from '../../lib/ip.ts'
+import type { Topology } from '../../network/topology/topology.ts'
+import { listHostAddresses } from '../../scheduler/host-addresses.ts'
+import { findRouteTargets } from '../../scheduler/state.ts'
+import type { ClusterView } from '../../scheduler/view.ts'
+import type { IngressSettings } from '../../spec/ingress/settings.ts'
+
+/** Empty unless the proxy decides something by the caller: a route has `allow`, or proxies are trusted. */
+export const toHairpinTopology = (
+  { self, state }: ClusterView,
+  memberAddresses: ReadonlyMap<string, string>,
+  readSettings: () => IngressSettings,
+): Pick<Topology, 'hairpin'> => {
+  const routes = [...findRouteTargets(state).keys()].flatMap(
+    (key) => state.routes?.get(key)?.routes ?? [],
+  )
+  if (routes.length === 0) return {}
+  const { trustedProxies } = readSettings()
+  if (!trustedProxies && !routes.some(({ allow }) => allow)) return {}
+  const own = memberAddresses.get(state.hosts.get(self)?.member ?? '')
+  const hostAddresses = listHostAddresses(own, state.hostSpecs.get(self)?.labels).filter(
+    (address) => ipFamily(address) === 4,
+  )
+  return { hairpin: { hostAddresses, trustedServices: trustedProxies?.services ?? [] } }
+}
