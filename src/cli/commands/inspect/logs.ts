@@ -13,6 +13,7 @@ type LogsCommandOptions = LogRangeOptions &
   LogStyle & {
     targets: string[]
     previous?: boolean
+    access?: boolean
     node?: string
     follow?: boolean
     json?: boolean
@@ -25,13 +26,17 @@ export const logs = defineCommand<LogsCommandOptions>({
   arguments: [
     argument(
       '[targets...]',
-      'each a service, NODE, ROLE, NODE/CHILD or ROLE/CHILD; default: all. With --node: CHILD',
+      'each a service, NODE, ROLE, NODE/CHILD or ROLE/CHILD; default: all. With --node: CHILD. With --access: the name of a site',
     ),
   ],
   options: [
     anyNodeOption(),
     option('-f, --follow', 'keep printing new lines, also of containers that start later'),
     option('--previous', 'the replaced and failed containers of services, from all hosts'),
+    option(
+      '--access',
+      'the requests to routes with access_log, from all hosts; --tail counts requests',
+    ),
     ...logRangeOptions(),
     ...logStyleOptions(),
     jsonOption(),
@@ -42,6 +47,7 @@ export const logs = defineCommand<LogsCommandOptions>({
     ['serfnode logs web --since 10m', 'what they logged in the last ten minutes'],
     ['serfnode logs web worker -f', 'several services'],
     ['serfnode logs --previous web --tail 50', 'how its earlier containers have ended'],
+    ['serfnode logs --access shop.example.com -f', 'the visits of one site'],
     ['serfnode logs web/nginx --tail 20', 'the last lines of one child'],
     ['serfnode logs --node db-1 mysql -f', 'a child of a node on any host of the cluster'],
   ],
@@ -49,6 +55,22 @@ export const logs = defineCommand<LogsCommandOptions>({
   allowsRemoteNode: true,
   run: async (options, context) => {
     const { node, targets, follow = false } = options
+    if (options.access) {
+      if (options.previous || node !== undefined)
+        throw new CommandError(
+          'usage',
+          `--access does not go with ${options.previous ? '--previous' : '--node'}`,
+        )
+      const { printAccessLog } = await import('../../logs/print-access-log.ts')
+      const request = {
+        ...toLogRange(options),
+        names: targets,
+        follow,
+        json: options.json ?? false,
+      }
+      await printAccessLog(request, context)
+      return context.signal.aborted ? 130 : 0
+    }
     if (options.previous) {
       if (follow || node !== undefined) {
         throw new CommandError(
