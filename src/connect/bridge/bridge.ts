@@ -17,7 +17,7 @@ const bridges = new WeakMap<BridgeEngine, Map<string, () => Duplex>>()
 /** A new connection to the control socket of the node in container `id`. */
 export const connectControlSocket = (docker: BridgeEngine, id: string): Duplex => {
   const running = bridges.get(docker) ?? new Map<string, () => Duplex>()
-  const openChannel = running.get(id) ?? multiplex(execInNode(docker, id), () => running.delete(id))
+  const openChannel = running.get(id) ?? multiplex(execBridge(docker, id), () => running.delete(id))
   bridges.set(docker, running.set(id, openChannel))
   return openChannel()
 }
@@ -25,9 +25,14 @@ export const connectControlSocket = (docker: BridgeEngine, id: string): Duplex =
 export const createBridgeLink = (docker: BridgeEngine, id: string): NodeLink =>
   createHttpLink(() => connectControlSocket(docker, id))
 
-const execInNode = (docker: BridgeEngine, id: string): BridgeProcess =>
+/** Runs a bridge in a container of our image. */
+export const execBridge = (
+  docker: BridgeEngine,
+  id: string,
+  cmd = BRIDGE_PROCESS.cmd,
+): BridgeProcess =>
   async function* (stdin, signal) {
-    const { output } = await watchedExec(docker, id, { ...BRIDGE_PROCESS, stdin, signal })
+    const { output } = await watchedExec(docker, id, { ...BRIDGE_PROCESS, cmd, stdin, signal })
     for await (const { stream, data } of output) {
       if (stream === 'stderr') throw noAnswer('malformed', data.toString().trim())
       yield data

@@ -1,19 +1,18 @@
 import { resolveEngineAddress } from '../../../connect/engine/connect.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import { requireProject } from '../../../operations/project/find-project.ts'
 import { publishedAddresses } from '../../../operations/project/outcome.ts'
+import { listUrlLines } from '../../../operations/up/execute/confirm-urls.ts'
 import type { UpOptions } from '../../../operations/up/options.ts'
+import type { CheckedUrl } from '../../../operations/up/routes/check-urls.ts'
 import { upProject } from '../../../operations/up/up-project.ts'
-import type { UrlView } from '../../../views/ingress-view.ts'
 import type { ServiceView } from '../../../views/service-view.ts'
-import { formatUrlLine } from '../../../views/text/url-texts.ts'
 import { argument, defineCommand, jsonOption, option } from '../../command.ts'
 import { projectOptions } from '../../options/project.ts'
 import { upOptions } from '../../options/up.ts'
 
 type UpCommandOptions = UpOptions & { json?: boolean }
 
-const withUrls = (service: ServiceView, all: readonly UrlView[]) => {
+const withUrls = (service: ServiceView, all: readonly CheckedUrl[]) => {
   const urls = all.filter((url) => url.service === service.name)
   return urls.length > 0 ? { ...service, urls } : service
 }
@@ -70,7 +69,7 @@ export const up = defineCommand<UpCommandOptions>({
         for (const service of requested)
           for (const url of publishedAddresses(service, machine))
             out.line(`${service.name}  ${url}`)
-        for (const url of urls) out.line(printable(formatUrlLine(url)))
+        for (const line of listUrlLines(urls)) out.line(line)
         if (urls.length === 0 && requested.every(({ open_at }) => open_at.length === 0))
           out.line(`${project.name} is running`)
       }

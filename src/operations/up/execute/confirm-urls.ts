@@ -1,17 +1,17 @@
 import { printable } from '../../../lib/terminal/printable.ts'
 import type { ComposeProject } from '../../../spec/compose/model.ts'
-import type { UrlView } from '../../../views/ingress-view.ts'
 import { formatUrlLine } from '../../../views/text/url-texts.ts'
 import type { OperationContext } from '../../context.ts'
 import type { UpOptions } from '../options.ts'
 import { checkListening, type RoutedUp } from '../routes/check-listening.ts'
+import type { CheckedUrl } from '../routes/check-urls.ts'
 
 /** `cluster` is from before the `up`. Makes no request for a project that neither has nor had a route. */
 export const confirmUrls = async (
   up: RoutedUp & { project: ComposeProject },
   { start, waitTimeout }: Pick<UpOptions, 'start' | 'waitTimeout'>,
   context: OperationContext,
-): Promise<readonly UrlView[]> => {
+): Promise<readonly CheckedUrl[]> => {
   const { project, specs, host, cluster } = up
   const services = Object.keys(specs)
   const hasRoutes = services.some((name) => project.services[name]?.['x-serfnode']?.ingress?.length)
@@ -22,10 +22,16 @@ export const confirmUrls = async (
   const request = { host, project: project.name, services, limits, before: cluster.ingress }
   const urls = await awaitUrls(request, context)
   await checkListening(up, waitTimeout, context)
-  return urls
+  if (urls.length === 0) return []
+  const { checkUrls } = await import('../routes/check-urls.ts')
+  return checkUrls(up, urls, context)
 }
 
+/** A URL that cannot work is named only in its warning. */
+export const listUrlLines = (urls: readonly CheckedUrl[]): string[] =>
+  urls.flatMap((url) => (url.problem ? [] : printable(formatUrlLine(url))))
+
 /** For Compose's commands, which keep standard output for logs. */
-export const printUrls = (urls: readonly UrlView[], { err }: OperationContext): void => {
-  if (!err.hidesProgress) for (const url of urls) err.line(printable(formatUrlLine(url)))
+export const printUrls = (urls: readonly CheckedUrl[], { err }: OperationContext): void => {
+  if (!err.hidesProgress) for (const line of listUrlLines(urls)) err.line(line)
 }

@@ -1,17 +1,17 @@
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
-import type { UrlView } from '../../../views/ingress-view.ts'
 import type { ServiceView } from '../../../views/service-view.ts'
 import type { OperationContext } from '../../context.ts'
 import { reportRisks } from '../../hosts/report-risks.ts'
 import { reportInterrupt } from '../../project/follow-project.ts'
+import type { CheckedUrl } from '../routes/check-urls.ts'
 import { describeUnfinishedUp } from './apply-specs.ts'
 import { confirmUrls, printUrls } from './confirm-urls.ts'
 import { deployServices } from './deploy-services.ts'
 import { type ConfirmedUp, type PreparedUp, prepareHosts } from './prepare-hosts.ts'
 
 /** It is called before the closing report of risks. */
-export type ShowResult = (services: ServiceView[], urls: readonly UrlView[]) => Promise<void>
+export type ShowResult = (services: ServiceView[], urls: readonly CheckedUrl[]) => Promise<void>
 
 export const executePlan = async (
   confirmed: ConfirmedUp,
@@ -30,7 +30,7 @@ const deployAndConfirm = async (
   prepared: PreparedUp,
   canFailOver: boolean,
   context: OperationContext,
-): Promise<{ services: ServiceView[]; urls: readonly UrlView[] }> => {
+): Promise<{ services: ServiceView[]; urls: readonly CheckedUrl[] }> => {
   const { project, options } = prepared
   let afterInterrupt: string | undefined
   try {

@@ -12,6 +12,7 @@ import { checkNetworks } from '../guards/choose-networks.ts'
 import { warnOfEmptyValues } from '../guards/empty-values.ts'
 import { warnOfFewMembers } from '../guards/few-members.ts'
 import { refuseNewerServiceKeys, refuseNewerSettings } from '../guards/newer-keys.ts'
+import { warnOfPlainPorts } from '../guards/plain-ports.ts'
 import { refuseImpossibleRenewal } from '../guards/renew-volumes.ts'
 import { refuseStaleVolumes } from '../guards/stale-volumes.ts'
 import { warnOfUnmetStandby } from '../guards/standby-warnings.ts'
@@ -60,6 +61,7 @@ export const judgeDeploy = applyRules<ObservedUp>([
   passOnRefusalOfNode,
   warnOfUnmetStandby,
   warnOfFewMembers,
+  warnOfPlainPorts,
   warnOfExitedOneOffs,
   warnOfKeptOrphans,
 ])

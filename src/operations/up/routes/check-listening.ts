@@ -1,7 +1,7 @@
 // A replica counts as ready even if it never opens its port, and a changed `port` restarts nothing.
 // So `up` looks at the sockets of one container of each routed service.
 import { createHostClient } from '../../../connect/api/host-client.ts'
-import { toHostEngines } from '../../../connect/engine/cluster-engines.ts'
+import { type HostEngine, toHostEngines } from '../../../connect/engine/cluster-engines.ts'
 import { requireHostNode } from '../../../connect/nodes/find-host.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { ipFamily } from '../../../lib/ip.ts'
@@ -9,7 +9,7 @@ import { warn } from '../../../lib/terminal/screen.ts'
 import { deadlineSignal, pollUntil } from '../../../lib/time.ts'
 import type { IngressRequest, RouteProblem } from '../../../spec/ingress/ingress-request.ts'
 import { type Route, routeUrl } from '../../../spec/ingress/routes.ts'
-import { listEngineContainers } from '../../containers/project-containers.ts'
+import { listEngineContainers, type ProjectContainer } from '../../containers/project-containers.ts'
 import type { OperationContext } from '../../context.ts'
 import type { ClusterConnection } from '../../images/cluster-images.ts'
 import type { Specs } from '../adjust-specs.ts'
@@ -126,15 +126,24 @@ const readServiceListeners = async (
   service: string,
 ): Promise<Listener[] | undefined> => {
   const signal = deadlineSignal(READ_TIMEOUT_MS, host.signal)
-  for (const engine of toHostEngines(createHostClient(host.docker, host.id, signal), cluster)) {
-    const [newest] = (
-      await listEngineContainers(engine, { project: project.name, services: [service] })
-    )
-      .filter(({ summary }) => summary.State === 'running')
+  const engines = toHostEngines(createHostClient(host.docker, host.id, signal), cluster)
+  const newest = await findNewestContainer(engines, project.name, service)
+  if (!newest) return undefined
+  const { Image } = await requireHostNode(newest.docker, newest.host)
+  return readThroughHelper(newest.docker, Image, signal, `container:${newest.containerId}`)
+}
+
+/** Of the first engine on which the service runs. */
+export const findNewestContainer = async (
+  engines: readonly HostEngine[],
+  project: string,
+  service: string,
+): Promise<ProjectContainer | undefined> => {
+  for (const engine of engines) {
+    const [newest] = (await listEngineContainers(engine, { project, services: [service] }))
+      .filter(({ isUp }) => isUp)
       .sort((a, b) => b.summary.Created - a.summary.Created)
-    if (!newest) continue
-    const { Image } = await requireHostNode(engine.docker, engine.host)
-    return readThroughHelper(engine.docker, Image, signal, `container:${newest.containerId}`)
+    if (newest) return newest
   }
   return undefined
 }
