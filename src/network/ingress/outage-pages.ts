@@ -26,3 +26,21 @@ export const outagePageRules = (page: string): string[] =>
     (status) =>
       `http-error status ${status} content-type "text/html; charset=utf-8" file ${fileName(page)} hdr cache-control no-store`,
   )
+
+const socketOf = (page: string): string => `abns@outage-${stableHash(page)}`
+
+/**
+ * After a timeout of a connection, HAProxy sends its error only to the first request of a visitor's connection,
+ * and never over HTTP/2. So a page is also a server, which gets a request's last attempt.
+ */
+export const renderOutageFrontend = (page: string): string =>
+  [
+    `frontend outage-${stableHash(page)} from common`,
+    `bind ${socketOf(page)}`,
+    ...outagePageRules(page),
+  ].join('\n  ')
+
+export const outageServer = (page = DEFAULT_OUTAGE_PAGE): string =>
+  `server outage ${socketOf(page)}`
+
+export const UNLESS_OUTAGE = 'unless { srv_name -m str outage }'

@@ -1,7 +1,12 @@
 // Renders all files of the proxy as one text, so that they change together. A line `=== NAME` starts a file.
 import { countHeaderBytes } from '../../spec/ingress/response-headers.ts'
 import { isValidRoute, type ProxiedRoute, routeNames } from './check-input.ts'
-import { DEFAULT_OUTAGE_PAGE, outagePageRules, renderPageFiles } from './outage-pages.ts'
+import {
+  DEFAULT_OUTAGE_PAGE,
+  outagePageRules,
+  renderOutageFrontend,
+  renderPageFiles,
+} from './outage-pages.ts'
 import type { ProxyInput } from './proxy-input.ts'
 import { renderCertificates } from './render-certificates.ts'
 import { renderFrontend } from './render-frontend.ts'
@@ -12,17 +17,21 @@ export const renderProxyBundle = (input: ProxyInput): string => {
   const routes = renderRoutes(input.routes)
   const certificates = renderCertificates(input.certificates, input.settings.defaultCertificate)
   const valid = input.routes.filter(isValidRoute)
+  const pages = [
+    ...new Set([DEFAULT_OUTAGE_PAGE, ...valid.flatMap((route) => route.outage_page ?? [])]),
+  ]
   const files: Record<string, readonly string[]> = {
     'haproxy.cfg': [
       renderGlobal(valid),
       COMMON_DEFAULTS,
       renderFrontend(input, certificates.hasDefault),
+      ...pages.map(renderOutageFrontend),
       BACKEND_DEFAULTS,
       ...routes.sections,
     ],
     ...routes.files,
     ...certificates.files,
-    ...renderPageFiles([DEFAULT_OUTAGE_PAGE, ...valid.flatMap((route) => route.outage_page ?? [])]),
+    ...renderPageFiles(pages),
     // Shows that the bundle is complete.
     end: [],
   }

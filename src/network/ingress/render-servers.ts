@@ -5,13 +5,17 @@
 // second that opened it. `fresh` is for requests that must not be sent twice.
 import { stableHash } from '../../lib/hash.ts'
 import type { ProxiedRoute } from './check-input.ts'
+import { outageServer } from './outage-pages.ts'
 
 export const BACKEND_KINDS = ['pooled', 'fresh'] as const
 
 type BackendKind = (typeof BACKEND_KINDS)[number]
 
-/** Gives up within 3 s. Each attempt outlasts the second after which the router tries another replica. */
-export const FAIL_FAST = ['timeout connect 1400ms', 'retries 1']
+/**
+ * Gives up within 3 s. Each of two attempts outlasts the second after which the router tries another replica.
+ * The last retry goes to the server of the outage page.
+ */
+export const FAIL_FAST = ['timeout connect 1400ms', 'retries 2']
 
 export const BACKEND_DEFAULTS = `defaults pooled from common
   http-reuse always
@@ -20,7 +24,7 @@ export const BACKEND_DEFAULTS = `defaults pooled from common
 defaults fresh from common
   http-reuse never
   option http-server-close
-  retries 20`
+  retries 21`
 
 // `tcp-ut` replaces the count of keepalive probes. In 7 s there are five, so a lost one cuts nothing.
 // It also ends an upload that is not read.
@@ -36,25 +40,35 @@ const PROTOCOL_OPTIONS = {
 const REPLICA_OPTIONS =
   'weight 16 check inter 24d fastinter 100ms downinter 500ms rise 1 fall 2 observe layer4 error-limit 1 on-error fail-check'
 
+const poolOptions = ({ protocol }: ProxiedRoute, kind: BackendKind): string[] => {
+  // A connection with TLS belongs to the name in its handshake.
+  const name = protocol === 'https' ? 'date,concat(,txn.name)' : 'date'
+  if (kind === 'pooled') return [`pool-conn-name ${name} pool-low-conn 256 pool-purge-delay 1s`]
+  // With HTTP/2, `http-reuse never` would keep a connection for each visitor. If a kept one breaks,
+  // HAProxy tells the client that the app has not seen the request, and the client repeats it.
+  return protocol ? ['pool-conn-name uuid pool-max-conn 0'] : []
+}
+
 export const renderServers = (route: ProxiedRoute, kind: BackendKind): string[] => {
   const { address, port, protocol, sticky, replicas = [] } = route
   if (!address) return []
-  // Without a pool, a connection with HTTP/2 would last as long as the visitor's.
-  const isPooled = kind === 'pooled' || protocol !== undefined
-  // A connection with TLS belongs to the name in its handshake.
-  const poolName = protocol === 'https' ? 'date,concat(,txn.name)' : 'date'
   const options = [
-    ...(isPooled ? [`pool-conn-name ${poolName} pool-low-conn 256 pool-purge-delay 1s`] : []),
+    ...poolOptions(route, kind),
     ...(protocol ? [PROTOCOL_OPTIONS[protocol]] : []),
     SILENCE_LIMITS[kind],
   ].join(' ')
+  const toReplica = ({ slot, address: own }: (typeof replicas)[number]): string =>
+    `server ${slot} ${own}:${port} cookie ${slot} ${REPLICA_OPTIONS} ${options}`
+  const outage = outageServer(route.outage_page)
   const servers =
     sticky && replicas.length > 0
-      ? replicas.map(
-          ({ slot, address: own }) =>
-            `server ${slot} ${own}:${port} cookie ${slot} ${REPLICA_OPTIONS} ${options}`,
-        )
-      : [`server router ${address}:${port} ${options}`]
+      ? [...replicas.map(toReplica), `${outage} backup`]
+      : [
+          `server router ${address}:${port} ${options}`,
+          'use-server router if TRUE',
+          outage,
+          'option redispatch -1',
+        ]
   return [...(protocol ? ['http-reuse always'] : []), ...servers]
 }
 

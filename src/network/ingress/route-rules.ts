@@ -3,7 +3,7 @@ import type { RouteKeyName } from '../../spec/ingress/route-keys.ts'
 import type { Route } from '../../spec/ingress/routes.ts'
 import type { ProxiedRoute } from './check-input.ts'
 import { answer, literal } from './haproxy-syntax.ts'
-import { outagePageRules } from './outage-pages.ts'
+import { outagePageRules, UNLESS_OUTAGE } from './outage-pages.ts'
 import { loggedRouteRules } from './render-access-log.ts'
 import { leadingSlashRule } from './render-frontend.ts'
 import { FAIL_FAST, stickyRules } from './render-servers.ts'
@@ -80,10 +80,10 @@ const CONTENT_HEADER =
   /cache-control$|^(?:expires|surrogate-control|content-(?:type|disposition))$/i
 
 const headerRule = ([name, value]: [string, string]): string => {
-  const phase = CONTENT_HEADER.test(name) ? 'http-response' : 'http-after-response'
-  return value === ''
-    ? `${phase} del-header ${name}`
-    : `${phase} set-header ${name} %[${literal(value)}]`
+  const action = value === '' ? `del-header ${name}` : `set-header ${name} %[${literal(value)}]`
+  return CONTENT_HEADER.test(name)
+    ? `http-response ${action} ${UNLESS_OUTAGE}`
+    : `http-after-response ${action}`
 }
 
 /** Prefixes. Event streams are not among them. */

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer, type Server } from 'node:http'
+import { createServer as createHttp2Server } from 'node:http2'
 import { createServer as createTlsServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { after, before, describe, it, type TestContext } from 'node:test'
@@ -41,6 +42,26 @@ describe('a route with protocol', () => {
     for (const method of ['GET', 'POST'])
       for (const name of ['a.shop.test', 'b.shop.test', 'a.shop.test', 'b.shop.test'])
         assert.equal((await proxy.ask(`${name}/`, { method })).body, name)
+  })
+
+  it('h2c never tells a client that it may repeat a POST which the app has received', async (t) => {
+    const app = createHttp2Server(({ url, stream }, response) => {
+      if (url === '/die') stream.session?.destroy()
+      else response.end()
+    })
+    await once(app.listen(0, proxy.gateway).unref(), 'listening')
+    const { port } = app.address() as AddressInfo
+    await proxy.load({
+      certificates,
+      routes: [proxy.route('shop.test', { port, protocol: 'h2c' })],
+    })
+    const session = proxy.openHttp2(t)
+    const post = async (path: string) => {
+      const sent = session.request({ ':authority': 'shop.test', ':path': path, ':method': 'POST' })
+      return (await once(sent.end().resume(), 'response'))[0][':status']
+    }
+    for (let n = 0; n < 3; n++) assert.deepEqual([await post('/'), await post('/die')], [200, 502])
+    await untilEqual(promisify(app.getConnections.bind(app)), 0)
   })
 
   it('h2c opens a WebSocket with HTTP/1.1', async () => {

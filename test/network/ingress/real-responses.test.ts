@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { buffer } from 'node:stream/consumers'
+import { buffer, text } from 'node:stream/consumers'
 import { after, before, describe, it } from 'node:test'
 import { createGunzip, gunzipSync } from 'node:zlib'
 import { DEFAULT_OUTAGE_PAGE } from '../../../src/network/ingress/outage-pages.ts'
@@ -46,6 +46,8 @@ before(async () => {
   await once(app.listen(0, proxy.gateway).unref(), 'listening')
   const { port } = app.address() as AddressInfo
   const route: TestProxy['route'] = (url, more) => proxy.route(url, { port, ...more })
+  /** The kernel reports an unused address only after 3 s. */
+  const silent = (number: number) => proxy.gateway.replace(/\d+$/, `9${number}`)
   const response_headers = { 'X-Odd': TRICKY, Server: '', 'Cache-Control': 'max-age=999' }
   await proxy.load({
     certificates: new Map([['shop.test', issue('shop.test')]]),
@@ -56,11 +58,11 @@ before(async () => {
       route('shop.test/own', { outage_page: PAGE }),
       route('shop.test/own/stopped', { outage_page: PAGE, address: undefined }),
       route('shop.test/own/closed', { outage_page: PAGE, ...CLOSED }),
-      route('shop.test/own/silent', {
-        outage_page: PAGE,
-        address: proxy.gateway.replace(/\d+$/, '99'),
-      }),
-      route('shop.test/silent', { address: proxy.gateway.replace(/\d+$/, '98') }),
+      route('shop.test/own/silent', { outage_page: PAGE, address: silent(1) }),
+      route('shop.test/own/silent2', { outage_page: PAGE, address: silent(2) }),
+      route('shop.test/silent', { address: silent(3) }),
+      route('shop.test/silent2', { address: silent(4) }),
+      route('shop.test/sticky', { sticky: true, replicas: [{ slot: '1', address: silent(5) }] }),
       route('shop.test/large', {
         outage_page: LARGEST_PAGE,
         address: undefined,
@@ -68,6 +70,7 @@ before(async () => {
       }),
       route('shop.test/headers', { hsts: true, response_headers }),
       route('shop.test/headers/stopped', { hsts: true, response_headers, address: undefined }),
+      route('shop.test/headers/closed', { response_headers, ...CLOSED }),
       route('shop.test/policy', { response_headers: { Policy: LONG_POLICY } }),
       route('shop.test/gzip', { compress: true }),
       route('shop.test/a.pp', { strip_path: true }),
@@ -110,6 +113,14 @@ describe('an outage page', () => {
     assert.ok(Math.max(...times) < 4.1, `after ${times} s`)
   })
 
+  it('also reaches a browser with HTTP/2 if the replica is silent', async (t) => {
+    const session = proxy.openHttp2(t)
+    const ask = (path: string, method: string) =>
+      text(session.request({ ':authority': 'shop.test', ':path': path, ':method': method }).end())
+    const pages = [ask('/silent2', 'GET'), ask('/own/silent2', 'POST'), ask('/sticky', 'GET')]
+    assert.deepEqual(await Promise.all(pages), [DEFAULT_OUTAGE_PAGE, PAGE, DEFAULT_OUTAGE_PAGE])
+  })
+
   it("replaces neither the app's own 503 nor the health check", async () => {
     assert.equal((await proxy.ask('shop.test/own?status=503')).body, BODY)
     await proxy.expect({ [`shop.test${HEALTH_PATH}`]: 200 })
@@ -128,8 +139,10 @@ describe('response headers', () => {
   })
 
   it('are on the outage page too, but never have it cached', async () => {
-    const headers = await read('shop.test/headers/stopped')
-    assert.deepEqual([headers['x-odd'], headers['cache-control']], [TRICKY, 'no-store'])
+    for (const cause of ['stopped', 'closed']) {
+      const headers = await read(`shop.test/headers/${cause}`)
+      assert.deepEqual([headers['x-odd'], headers['cache-control']], [TRICKY, 'no-store'])
+    }
   })
 
   it('fit beside a body that fills the buffer', async () => {
