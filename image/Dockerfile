@@ -46,7 +46,7 @@ RUN set -eu; \
     rm -rf /usr/lib/*/liblua5.4-c++.so.* /usr/lib/*/libopentracing_mocktracer.so.* /usr/lib/*/tc \
       /usr/lib/*/krb5/plugins; \
     rm -r /usr/lib/python3* /etc/python3* /usr/sbin/unbound-* /etc/unbound /usr/bin/wg-quick \
-      /usr/lib/*/libreadline.so.* /usr/lib/*/libhistory.so.* /usr/lib/*/libncursesw.so.* /usr/lib/*/lib[fmp]*w.so.6* /etc/mime.types; \
+      /usr/lib/*/libreadline.so.* /usr/lib/*/libhistory.so.* /usr/lib/*/libncursesw.so.* /usr/lib/*/libexpatw.so.* /usr/lib/*/lib[fmp]*w.so.6* /etc/mime.types; \
     dpkg -L iproute2 | grep 'bin/[^/]*$' | grep -v '/ip$' | xargs rm -f; \
     ssh -V; ip -V; haproxy -v; unbound -V; wg -v; arping -V; rsync -V; \
     nft -v || [ $? != 127 ]; conntrack --version || [ $? != 127 ]; \

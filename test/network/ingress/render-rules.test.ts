@@ -28,7 +28,7 @@ const render = (input: Partial<ProxyInput>) => {
 /** What a request passes in its backend, in order. */
 const listSteps = (backend: string): string[] =>
   backend.match(
-    /location https?:\/\/|status \d+|http_auth|request auth|replace-path|router \S+/g,
+    /location https?:\/\/|status \d+|http_auth|request auth|replace-path|router \d\S+/g,
   ) ?? []
 
 describe("a route's rules", () => {
@@ -56,11 +56,8 @@ describe("a route's rules", () => {
     assert.deepEqual(backend('a.test').match(/-m ip \S+/g), ['-m ip 10.1.0.0/16'])
   })
 
-  test('keep the guard of a stopped service', () => {
-    assert.deepEqual(stepsOf('http://a.test', { address: undefined, allow: [] }), [
-      'status 403',
-      'status 503',
-    ])
+  test('keep the guard of a stopped service, which has no server', () => {
+    assert.deepEqual(stepsOf('http://a.test', { address: undefined, allow: [] }), ['status 403'])
   })
 
   test('keep the URL of an invalid route from the shorter route', () => {

@@ -37,3 +37,32 @@ test("the proxies' network leads only to routed services, even on an internal ne
   )
   assert.deepEqual(Object.keys(exports['blog_default'] ?? {}), ['role cache', 'shop/db'])
 })
+
+test('a sticky slot leads to one ready replica of its own, and never to that of another slot', () => {
+  const containers = {
+    11: { slot: '1', state: 'draining' },
+    12: { slot: '1' },
+    13: { slot: '2', location: 'remote' },
+    14: { slot: '2' },
+    15: { slot: '3', state: 'running' },
+  } as const
+  const stickySlots = ['1', '2', '3']
+  const web = service('shop/web', 10, { hasRoute: true, stickySlots, containers })
+  const addresses = Object.fromEntries(
+    stickySlots.map((slot) => [`shop/web/${slot}`, `10.4.255.${slot}`]),
+  )
+  const topology = topologyOf([web])
+  const { virtualAddresses } = planRouter(topology, {
+    dockerIds: new Map(),
+    proxyTargets: [],
+    legacyBackends: new Map(),
+    links: assignLinkAddresses(topology),
+    exports: { [INGRESS_NETWORK]: addresses },
+  })
+  assert.deepEqual(
+    virtualAddresses
+      .filter(({ address }) => address.startsWith('10.4.'))
+      .map(({ backends }) => backends),
+    [['10.1.0.12'], ['10.1.0.13'], []],
+  )
+})

@@ -6,7 +6,12 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { createSelfSignedPem } from '../../../src/lib/x509.ts'
 import { type SettingsView, selectStatuses } from '../../../src/operations/hosts/host-settings.ts'
-import { loadIngressChanges } from '../../../src/operations/hosts/ingress-settings.ts'
+import {
+  checkNamesInSettings,
+  loadIngressChanges,
+} from '../../../src/operations/hosts/ingress-settings.ts'
+import { hostView } from '../../cli/stocked-host.ts'
+import { capabilitiesOf, type HostVersion } from '../../support/host-versions.ts'
 
 test('acme_ca sends the certificates of its file, and never a key', async (t) => {
   const dir = await mkdtemp(join(tmpdir(), 'acme-ca-'))
@@ -39,4 +44,32 @@ test('host set answers for the settings that it was given, and only for those in
   assert.deepEqual(selectStatuses(view, ['floating_address']), [
     { ...pending, problems: ['no LAN'] },
   ])
+})
+
+const checkNames = (changes: object, version: HostVersion = 'current') =>
+  checkNamesInSettings({ ...changes }, {
+    hosts: [hostView('h2', { capabilities: capabilitiesOf(version) })],
+    replicas: [{ project: 'shop', service: 'tunnel' }],
+    ingress: { urls: [{ name: '*.a.test', certificate: {} }, { name: 'plain.test' }] },
+  } as never)
+
+test('host set warns of a service or a name that does not exist', () => {
+  assert.deepEqual(
+    checkNames({ trusted_proxies: 'shop/tunnel,10.0.0.5', default_certificate: 'www.a.test' }),
+    [],
+  )
+  assert.match(checkNames({ trusted_proxies: 'shop/tunel' }).join(), /no service shop\/tunel runs/)
+  assert.match(checkNames({ default_certificate: 'plain.test' }).join(), /no route with HTTPS/)
+})
+
+test('host set refuses names while a host is too old for them, and still takes addresses', () => {
+  for (const changes of [
+    { trusted_proxies: '10.0.0.5,shop/tunnel' },
+    { default_certificate: 'www.a.test' },
+  ])
+    assert.throws(() => checkNames(changes, '1.9.4'), /on h2 is too old/)
+  assert.deepEqual(
+    checkNames({ trusted_proxies: '10.0.0.5', default_certificate: '' }, '1.9.4'),
+    [],
+  )
 })

@@ -60,9 +60,18 @@ test('a bad value or a taken port is refused by name, and nothing is stored', as
     ['floating_address', ['10.0.0.5/24', 'fd00::1', '127.0.0.2', '224.0.0.1'], 'expected'],
     [
       'trusted_proxies',
-      ['lb.test', '10.0.0.0/33', 'proxy-protocol:', '10.0.0.1\nbind'],
+      [
+        'lb.test',
+        '10.0.0.0/33',
+        'proxy-protocol:',
+        '10.0.0.1\nbind',
+        '10/8',
+        'tunnel',
+        'proxy-protocol:shop/tunnel',
+      ],
       'expected',
     ],
+    ['default_certificate', ['a.test/x', '10.0.0.1', 'a b'], 'expected'],
   ]
   for (const [name, values, cause] of refusals) {
     for (const value of values) {

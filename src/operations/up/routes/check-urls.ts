@@ -29,6 +29,7 @@ export type CheckedUrl = UrlView & { problem?: string }
 const TOTAL_MS = 60_000
 /** The router of the proxy's host may learn of a new replica a moment after `up` has. */
 const SETTLE_MS = 5_000
+const QUIET_MS = 3_000
 const CONCURRENCY = 8
 
 export const checkUrls = async (
@@ -46,7 +47,7 @@ export const checkUrls = async (
   const work = async (): Promise<void> => {
     for (const url of queue) faults.set(url, await check(url))
   }
-  progress.update('trying the URLs')
+  const notice = setTimeout(() => progress.update('trying the URLs'), QUIET_MS)
   await Promise.all(
     Array.from({ length: CONCURRENCY }, () =>
       work().catch((error: unknown) => {
@@ -55,6 +56,7 @@ export const checkUrls = async (
     ),
   )
   ended.abort()
+  clearTimeout(notice)
   progress.done()
   context.signal.throwIfAborted()
   if (failure) warn(context.err, printable(`could not try every URL: ${describeError(failure)}`))
