@@ -85,7 +85,7 @@ export const SECTIONS: readonly FigureSection[] = [
   },
   {
     title: 'HTTPS by host name',
-    scenarios: ['ingress'],
+    scenarios: ['ingress', 'ingress-release'],
     about:
       'Three hosts serve a site, and a fourth visits it. All share the CPUs of one machine, so their proxies also compete when they load a new route.',
   },

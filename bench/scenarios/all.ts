@@ -26,6 +26,7 @@ import { idleRelease } from './idle-release.ts'
 import { image } from './image.ts'
 import { imageUpdate } from './image-update.ts'
 import { ingress } from './ingress.ts'
+import { ingressRelease } from './ingress-release.ts'
 import { join } from './join.ts'
 import { keys } from './keys.ts'
 import { largeCluster } from './large-cluster.ts'
@@ -86,6 +87,7 @@ export const SCENARIOS: readonly Scenario[] = [
   nodeList,
   networks,
   ingress,
+  ingressRelease,
   takeover,
   takeoverTwoHosts,
   faults,
