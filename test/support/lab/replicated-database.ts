@@ -87,8 +87,11 @@ const readLogs = async (server: LabHost): Promise<string> =>
   (await server.isOn()) ? server.exec(['sh', '-c', LOGS]) : ''
 
 /** Opens the lab, and writes the project on the laptop. `start` deploys it. */
-export const openReplicatedDatabase = async (adapter: DatabaseAdapter) => {
-  const images = await buildRecipe(adapter)
+export const openReplicatedDatabase = async (
+  adapter: DatabaseAdapter,
+  appImages: string[] = [],
+) => {
+  const images = [...(await buildRecipe(adapter)), ...appImages]
   const lab = await openLab({ hosts: SERVERS.length + 1, images: [IMAGE, ...images] })
   const servers = SERVERS.map((name) => lab.host(name))
   const laptop = lab.host('h4')
