@@ -3,6 +3,7 @@ import * as v from 'valibot'
 import type { HostEngine } from '../../connect/engine/cluster-engines.ts'
 import { connectEnginesFromAnyMember } from '../../connect/nodes/gateway.ts'
 import { CommandError } from '../../lib/command-error.ts'
+import { describeError } from '../../lib/errors.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { parseRouteUrl } from '../../spec/ingress/route-url.ts'
@@ -38,17 +39,24 @@ const LineSchema = v.pipe(
       v.object({ ...common, error: v.string(), tls_error: OptionalText }),
       v.transform(({ error, tls_error, ...rest }) => ({
         ...rest,
-        // The connection itself was fine.
-        error:
-          error === 'Success' ? 'invalid or incomplete request' : describeFailure(error, tls_error),
+        error: describeFailure(error, tls_error, rest.name),
       })),
     ),
   ]),
 )
 
-/** OpenSSL's text is `error:CODE:LIBRARY::REASON`. */
-const describeFailure = (error: string, tlsError: string | undefined): string =>
-  tlsError ? `${error}: ${tlsError.split(':').at(-1)}` : error
+/** OpenSSL's text is `error:CODE:LIBRARY::REASON`. The callback is HAProxy's choice of a certificate. */
+const describeFailure = (
+  error: string,
+  tlsError: string | undefined,
+  name: string | undefined,
+): string => {
+  const reason = tlsError?.split(':').at(-1)
+  if (reason === 'callback failed')
+    return `${error}: ${name ? 'this name has no certificate' : 'the client sent no SNI; see default_certificate'}`
+  if (error === 'Success') return 'invalid or incomplete request'
+  return reason ? `${error}: ${reason}` : error
+}
 
 /** A request, or a connection that has failed before its request. `host` is the proxy's. */
 export type AccessEntry = { time: string; host: string } & v.InferOutput<typeof LineSchema>
@@ -127,6 +135,17 @@ export const readAccessLog = async (
     const source = { docker: engine.docker, find: () => listEngineContainers(engine, PROXIES) }
     await (await createLogFollower(range, sink).follow(source, context.signal)).ended
   }
-  if (follow) await Promise.all(engines.map(followHost))
+  let followed = engines.length
+  const leaveOut = ({ host }: HostEngine, error: unknown): void => {
+    if (--followed === 0) throw error
+    warn(
+      context.err,
+      printable(`${host} is left out until you repeat this command: ${describeError(error)}`),
+    )
+  }
+  if (follow)
+    await Promise.all(
+      engines.map((engine) => followHost(engine).catch((error) => leaveOut(engine, error))),
+    )
   return count
 }

@@ -34,7 +34,7 @@ export const ResponseHeadersSchema = v.pipe(
 )
 
 const name = scalar({
-  expected: 'the name of a header, such as X-Frame-Options',
+  expected: 'a header that a route may set, such as X-Frame-Options',
   parse: (text) => {
     if (RESERVED_NAME.test(text)) return new Hint('only the app and the proxy may set this one')
     return NAME.test(text) ? text : undefined

@@ -74,6 +74,7 @@ describe('socket.io with three replicas on three hosts', { skip: noLab() }, () =
     ]
     return (await visit(SITE, { from: h1, at: address, flags })).body
   }
+  const readFollowed = () => h2.exec(['cat', '/srv/followed'])
   const readLog = async (...flags: string[]) =>
     (await run(h2, 'logs', '--access', '--json', ...flags))
       .split('\n')
@@ -146,16 +147,14 @@ describe('socket.io with three replicas on three hosts', { skip: noLab() }, () =
       new Set(['chat.test', 'single.test']),
     )
 
-    const follow = `HOME=/srv/home/root node ${DIST}/cli.cjs logs --access single.test -n 1 -f >/srv/followed 2>&1 & echo $!`
-    const pid = await h2.exec(['env', '-u', 'DOCKER_HOST', 'sh', '-c', follow])
-    const read = () => h2.exec(['cat', '/srv/followed'])
-    await untilMatch(read, /page2/)
+    const follow = `HOME=/srv/home/root node ${DIST}/cli.cjs logs --access single.test -n 1 -f >/srv/followed 2>&1 &`
+    await h2.exec(['env', '-u', 'DOCKER_HOST', 'sh', '-c', follow])
+    await untilMatch(readFollowed, /page2/)
     await visit('http://single.test/later', { from: h1, at: h3.address })
     await untilMatch(
-      read,
+      readFollowed,
       /^\S+Z h2 .*page2 .*\n\S+Z h3 \S+ 200 GET single\.test\/later \d+ms \d+B shop\/single$/,
     )
-    await h2.exec(['kill', pid])
     assert.match(
       await h2.docker('inspect', '-f', '{{.HostConfig.LogConfig}}', PROXY_CONTAINER),
       /max-file:3 max-size:10m/,
@@ -190,5 +189,11 @@ describe('socket.io with three replicas on three hosts', { skip: noLab() }, () =
     await untilEqual(countReplicas, 3)
     await untilSettled(h1, 2, 'web')
     assert.deepEqual(await Promise.all(replicas.map((_, n) => browse(n + 1, h1))), now)
+  })
+
+  test('goes on following the access log of the other hosts', async () => {
+    await untilMatch(readFollowed, /warning: h3 is left out/)
+    await visit('http://single.test/last', { from: h1, at: h1.address })
+    await untilMatch(readFollowed, / h1 \S+ 503 GET single\.test\/last /)
   })
 })

@@ -72,10 +72,10 @@ describe('the URLs that up prints', { skip: noLab() }, () => {
     ])
     assert.deepEqual(warnings, [
       'http://c.test does not work: web speaks plain HTTP/1.1 at port 3003; remove protocol from the route',
-      'https://a.test does not work: web speaks TLS at port 3001; add to the route: protocol: https',
-      'https://b.test does not work: web speaks only HTTP/2 at port 3002; add to the route: protocol: h2c',
-      'https://d.test/app does not work: web serves /, but not /app; add to the route: strip_path: true',
-      'https://e.test does not work: web redirects in a loop; make it believe the header X-Forwarded-Proto, or give the route its TLS port and protocol: https',
+      'https://a.test does not work: web speaks TLS at port 3001; set in the route: protocol: https',
+      'https://b.test does not work: web speaks only HTTP/2 at port 3002; set in the route: protocol: h2c',
+      'https://d.test/app does not work: web serves /, but not /app; set in the route: strip_path: true',
+      'https://e.test does not work: web redirects in a loop; make it trust the header X-Forwarded-Proto, or give the route its TLS port and protocol: https',
       "https://f.test does not work: web redirects to http://localhost:3005, which is not the route's; set the app's public URL to that of the route",
       'https://g.test does not work: the answer is 500; see: serfnode logs shop/web',
       'https://h.test may not work: web answers 400; if it has a list of allowed hosts, add h.test',

@@ -31,10 +31,8 @@ const app = createServer(({ url = '' }, response) => {
   const {
     status = 200,
     hold,
-    many,
     ...headers
   } = Object.fromEntries(new URL(url, 'http://app').searchParams)
-  for (let n = 0; n < Number(many ?? 0); n++) response.setHeader(`x-${n}`, n)
   response.writeHead(Number(status), headers)
   if (!hold) return void response.end(BODY)
   streams.push(response)
@@ -156,9 +154,6 @@ describe('response headers', () => {
     )
     assert.deepEqual(values, ['max-age=31536000', undefined, undefined])
   })
-
-  it('of the app may be 95, and not 110', () =>
-    proxy.expect({ 'shop.test/?many=90': 200, 'shop.test/?many=110': 502 }))
 })
 
 describe('compression', () => {

@@ -2,7 +2,8 @@
 // Whom the real proxy takes a connection for, and what it logs of it.
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { connect } from 'node:net'
+import { createServer } from 'node:http'
+import { type AddressInfo, connect } from 'node:net'
 import { after, before, describe, it } from 'node:test'
 import { connect as connectTls } from 'node:tls'
 import { parseAccessLine } from '../../../src/operations/logs/access-log.ts'
@@ -133,9 +134,9 @@ describe('the access log', () => {
       for (const port of [80, 443]) await once(connect(port, proxy.address).end().resume(), 'close')
     })
     assert.deepEqual(entries.sort(), [
-      'undefined SSL handshake failure: callback failed',
+      'undefined SSL handshake failure: the client sent no SNI; see default_certificate',
       'undefined invalid or incomplete request',
-      'unknown.test SSL handshake failure: callback failed',
+      'unknown.test SSL handshake failure: this name has no certificate',
     ])
   })
 })
@@ -195,5 +196,36 @@ describe('a container that calls its own host', () => {
       '198.51.100.7',
     )
     await proxy.expect({ 'a.test/': 403 }, CLAIM)
+  })
+})
+
+describe('the limits that the manual states', () => {
+  const toHeaders = (count: number) =>
+    Object.fromEntries(Array.from({ length: count }, (_, n) => [`x-${n}`, 'a']))
+
+  it('are 100 headers in a request, and in a response', async (t) => {
+    const app = createServer(({ url = '' }, response) =>
+      response.writeHead(200, toHeaders(Number(url.slice(1)))).end(),
+    )
+    await once(app.listen(0, proxy.gateway), 'listening')
+    t.after(() => app.close().closeAllConnections())
+    await proxy.load({
+      certificates,
+      routes: [proxy.route('a.test', { port: (app.address() as AddressInfo).port })],
+    })
+    // Node.js adds four headers to a response, and two to a request.
+    await proxy.expect({ 'a.test/96': 200, 'a.test/98': 502 })
+    await proxy.expect({ 'a.test/0': 200 }, { headers: toHeaders(98) })
+    await proxy.expect({ 'a.test/0': 400 }, { headers: toHeaders(100) })
+  })
+
+  it('are that basic_auth refuses a preflight, and passes the password on', async () => {
+    await proxy.load({ certificates, routes: [proxy.route('a.test', { users: USERS })] })
+    const headers = { origin: 'https://b.test', 'access-control-request-method': 'PUT' }
+    await proxy.expect({ 'a.test/': 401 }, { method: 'OPTIONS', headers })
+    assert.equal(
+      (await proxy.echo('a.test/', { auth: 'ann:secret' })).headers.authorization,
+      `Basic ${btoa('ann:secret')}`,
+    )
   })
 })

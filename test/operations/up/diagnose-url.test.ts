@@ -44,6 +44,7 @@ describe('the diagnosis of a URL', () => {
     assert.equal(diagnose({ name: 'localhost' }, ['https://localhost:9000/']), '')
     assert.equal(diagnose({}, [...Array(MAX_REDIRECTS).fill('/next'), 200]), '')
     assert.equal(diagnose({}, []), '')
+    assert.equal(diagnose({ protocol: 'h2c' }, [502], { protocol: 'h2c' }), '')
   })
 
   test('names the cause and the key', () => {
@@ -63,6 +64,9 @@ describe('the diagnosis of a URL', () => {
       [diagnose({}, ['http://a.test:3000/']), /^!web redirects to http:\/\/a.test:3000,/],
       [diagnose({}, ['http://web/']), /^!web redirects to http:\/\/web,/],
       [diagnose({}, Array(MAX_REDIRECTS + 1).fill('/')), /^!web redirects in a loop/],
+      [diagnose({}, [502], { protocol: 'http' }), /^!the answer is 502/],
+      [diagnose({ protocol: 'h2c' }, [502]), /^!the answer is 502/],
+      [diagnose({ protocol: 'h2c' }, [503], { protocol: 'h2c' }), /^!the answer is 503/],
       [diagnose({}, ['/login', 504]), /^!the answer is 504/],
     ]
     for (const [result, expected] of cases) assert.match(result, expected)

@@ -61,7 +61,7 @@ const findWrongProtocol = (route: CheckedRoute, { protocol }: AppFacts) =>
         `${route.service} speaks ${PROTOCOL_NAMES[protocol]} at port ${route.port}`,
         protocol === 'http'
           ? 'remove protocol from the route'
-          : `add to the route: protocol: ${protocol}`,
+          : `set in the route: protocol: ${protocol}`,
       )
 
 const findWrongRedirect = (route: CheckedRoute, location: URL, count: number) => {
@@ -69,7 +69,7 @@ const findWrongRedirect = (route: CheckedRoute, location: URL, count: number) =>
   if (count > MAX_REDIRECTS)
     return broken(
       `${service} redirects in a loop`,
-      'make it believe the header X-Forwarded-Proto, or give the route its TLS port and protocol: https',
+      'make it trust the header X-Forwarded-Proto, or give the route its TLS port and protocol: https',
     )
   if (scheme === 'http' && location.protocol === 'https:' && location.hostname === name)
     return doubtful(
@@ -93,6 +93,8 @@ const findWrongAnswer = (route: CheckedRoute, { url, status }: UrlAnswer, app: A
   const steps = [{ text: 'see', command: `serfnode logs ${project}/${service}` }]
   if (status === undefined)
     return { cause: `${service} has not answered in time`, steps, isBroken: false }
+  // A gRPC server may answer a GET by resetting its stream.
+  if (status === 502 && route.protocol && app.protocol) return undefined
   if (SERVER_ERRORS.includes(status))
     return { cause: `the answer is ${status}`, steps, isBroken: true, mayPass: true }
   if (status === 400)
@@ -109,5 +111,5 @@ const findWrongAnswer = (route: CheckedRoute, { url, status }: UrlAnswer, app: A
   if (!app.servesOtherPath) return undefined
   return strip_path
     ? broken(`${service} serves ${path}, but gets /`, 'remove strip_path from the route')
-    : broken(`${service} serves /, but not ${path}`, 'add to the route: strip_path: true')
+    : broken(`${service} serves /, but not ${path}`, 'set in the route: strip_path: true')
 }

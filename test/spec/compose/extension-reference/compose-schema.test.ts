@@ -116,7 +116,10 @@ test('the samples have every key of x-serfnode, and parser and schema take them'
 })
 
 test('the schema refuses a typo in any key, as the parser does', () => {
-  const keys = SPOTS.filter(({ key }) => !/^\d|TOKEN/.test(key))
+  // Users choose the names of variables and headers.
+  const keys = SPOTS.filter(
+    ({ key, path }) => !/^\d|TOKEN/.test(key) && path.at(-2) !== 'response_headers',
+  )
   for (const { place, key, value, replace, label } of keys) {
     const typo = replace(value, `q${key}`)
     assert.deepEqual([parserTakes(place, typo), schemaTakes(place, typo)], [false, false], label)
