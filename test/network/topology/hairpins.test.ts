@@ -75,7 +75,7 @@ describe('hairpins', () => {
     }
   })
 
-  test('follow the published ports', () => {
+  test('become rules for the published ports, each with its callers', () => {
     const ports = [{ published: 8443, target: 443 }]
     const route = {
       protocol: 'tcp',
@@ -88,6 +88,13 @@ describe('hairpins', () => {
       ([, from, to]) => `${from}>${to}`,
     )
     assert.deepEqual(rules, ['8443>8101', '8443>8103', '8443>8105'])
+    assert.match(table, /ip saddr \{ 10\.1\.0\.11 \} fib .* : 8101;/)
+    assert.match(table, /ip daddr 203\.0\.113\.1 fib .* : 8103;/)
+    assert.doesNotMatch(renderPortTable([route], []), /hairpin|saddr map/)
+    assert.match(
+      renderPortTable([route, { ...route, hairpins: plan(HAIRPIN).table }], []),
+      /hairpin/,
+    )
   })
 
   test('reach the router only with valid addresses', () => {

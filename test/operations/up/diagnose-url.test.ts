@@ -67,6 +67,8 @@ describe('the diagnosis of a URL', () => {
       [diagnose({}, [502], { protocol: 'http' }), /^!the answer is 502/],
       [diagnose({ protocol: 'h2c' }, [502]), /^!the answer is 502/],
       [diagnose({ protocol: 'h2c' }, [503], { protocol: 'h2c' }), /^!the answer is 503/],
+      [diagnose({ protocol: 'https' }, [503], { protocol: 'http' }), /remove protocol/],
+      [diagnose({ path: '/app' }, [404], { servesOtherPath: true }), /^!.*strip_path: true/],
       [diagnose({}, ['/login', 504]), /^!the answer is 504/],
     ]
     for (const [result, expected] of cases) assert.match(result, expected)

@@ -77,7 +77,7 @@ describe('the options of a route', () => {
       ['url: a.test, protocol: grpc', /h2c for gRPC/],
       ['url: a.test, response_headers: { Content-Length: 1 }', /only the app and the proxy/],
       ['url: a.test, response_headers: { "a b": 1 }', /a header that a route may set/],
-      ['url: a.test, response_headers: { A: ü }', /ASCII/],
+      ['url: a.test, response_headers: { A: hunterü }', /^(?!.*hunter).*ASCII/s],
       [`url: a.test, response_headers: { ${many} }`, /up to 30 headers/],
       [`url: a.test, response_headers: { A: ${'x'.repeat(8_000)} }`, /8000 characters/],
     ] as const)
