@@ -62,7 +62,12 @@ describe('hairpins', () => {
   const read = (keys: Partial<Route>, texts = {}, address = '192.0.2.1') => {
     const { view } = deploy(keys)
     const members = new Map([[view.state.hosts.get(view.self)?.member ?? '', address]])
-    return toHairpinTopology(view, members, () => parseIngressSettings(texts)).hairpin
+    return toHairpinTopology(
+      view,
+      members,
+      () => parseIngressSettings(texts),
+      (own) => own,
+    ).hairpin
   }
 
   test('are wanted only for allow and trusted_proxies, and only with IPv4', () => {

@@ -4,12 +4,14 @@ import { listHostAddresses } from '../../scheduler/host-addresses.ts'
 import { findRouteTargets } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import type { IngressSettings } from '../../spec/ingress/settings.ts'
+import type { HostNames } from './host-names.ts'
 
 /** Empty unless the proxy decides something by the caller: a route has `allow`, or proxies are trusted. */
 export const toHairpinTopology = (
   { self, state }: ClusterView,
   memberAddresses: ReadonlyMap<string, string>,
   readSettings: () => IngressSettings,
+  keepAddress: HostNames['keepMemberAddress'],
 ): Pick<Topology, 'hairpin'> => {
   const routes = [...findRouteTargets(state).keys()].flatMap(
     (key) => state.routes?.get(key)?.routes ?? [],
@@ -17,7 +19,8 @@ export const toHairpinTopology = (
   if (routes.length === 0) return {}
   const { trustedProxies } = readSettings()
   if (!trustedProxies && !routes.some(({ allow }) => allow)) return {}
-  const own = memberAddresses.get(state.hosts.get(self)?.member ?? '')
+  // A node that restarts lists no member at first, and must not stop trusting a tunnel.
+  const own = keepAddress(memberAddresses.get(state.hosts.get(self)?.member ?? ''))
   const hostAddresses = listHostAddresses(own, state.hostSpecs.get(self)?.labels).filter(
     (address) => ipFamily(address) === 4,
   )

@@ -134,6 +134,11 @@ export const createHostNames = (options: HostNamesOptions) => {
     /** The address of a service at the node's proxy. */
     addressOf: (project: string, name: string): string =>
       store.current().addresses[proxyKey({ project, name })] ?? '',
+    /** Saves this host's address in the cluster. Without one, returns the last. */
+    keepMemberAddress: (address: string | undefined): string | undefined => {
+      if (address) save({ memberAddress: address })
+      return store.current().memberAddress
+    },
     update,
   }
 }

@@ -61,7 +61,7 @@ export type HostNetworkOptions = {
   }
   absentPeers: ReturnType<typeof createAbsentPeerWatch>
   lostPeers: ReturnType<typeof createLostPeerWatch>
-  names: Pick<HostNames, 'update'>
+  names: Pick<HostNames, 'update' | 'keepMemberAddress'>
   portSupervisor: PortSupervisor
   ingressSettings(): IngressSettings
   /** What this host reported before the agent started. */
@@ -106,7 +106,7 @@ export const createHostNetwork = (options: HostNetworkOptions) => {
     const { view, assignments, observed, memberAddresses, legacyServices } = input
     const topology = {
       ...toTopology(view),
-      ...toHairpinTopology(view, memberAddresses, options.ingressSettings),
+      ...toHairpinTopology(view, memberAddresses, options.ingressSettings, names.keepMemberAddress),
     }
     const { context, problems: nameProblems } = names.update({
       legacyServices,

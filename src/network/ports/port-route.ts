@@ -4,7 +4,7 @@ export type PortRoute = {
   /** The one address of the host at which they are published. Absent: all but the loopback. */
   address?: string
   ports: readonly { published: number; target: number }[]
-  /** At least one, and all of the same family. */
+  /** All of the same family. Only a route with `hairpins` may have none. */
   backends: readonly string[]
   /** The service has more than one replica that serves, on any host. */
   hasAlternative: boolean

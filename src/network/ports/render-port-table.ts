@@ -26,14 +26,12 @@ const DOCKER_BRIDGES = ['docker*', ...HEX.flatMap((a) => HEX.map((b) => `br-${a}
  * The content of the table, or '' if none is needed. `bridges` are those of Docker's bridges that
  * have a name of the user's choice.
  */
-export const renderPortTable = (
-  routes: readonly PortRoute[],
-  bridges: readonly string[],
-): string => {
-  if (routes.length === 0) return ''
-  const mostBackends = Math.max(...routes.map(({ backends }) => backends.length))
+export const renderPortTable = (all: readonly PortRoute[], bridges: readonly string[]): string => {
+  if (all.length === 0) return ''
+  const routes = all.filter(({ backends }) => backends.length > 0)
+  const mostBackends = Math.max(0, ...routes.map(({ backends }) => backends.length))
   const synSets = ['retried', ...Array.from({ length: mostBackends }, (_, i) => `tried${i}`)]
-  const hairpins = renderHairpins(routes)
+  const hairpins = renderHairpins(all)
   return [
     block('ct timeout first_try', ['protocol tcp', 'policy = { syn_sent: 1 }']),
     block('ct timeout second_try', ['protocol tcp', 'policy = { syn_sent: 2 }']),

@@ -39,7 +39,9 @@ const routeService = (
       .filter(({ ports }) => ports.has(`${target}/${protocol}`))
       .map((backend) => backend.address)
       .sort()
-    if (isLoopback(address) || backends.length === 0) continue
+    // After a restart of the node, a proxy that runs is not known to be ready yet. Its hairpins stay.
+    const hasHairpins = hairpins !== undefined && ipFamily(address) === 4
+    if (isLoopback(address) || (backends.length === 0 && !hasHairpins)) continue
     const key = [protocol, address, ...backends].join()
     const route = routes.get(key) ?? {
       protocol,
@@ -47,7 +49,7 @@ const routeService = (
       ports: [],
       backends,
       hasAlternative,
-      ...(hairpins && ipFamily(address) === 4 && { hairpins }),
+      ...(hasHairpins && { hairpins }),
     }
     route.ports.push({ published: port, target })
     routes.set(key, route)

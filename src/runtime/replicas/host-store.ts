@@ -25,6 +25,8 @@ const HostStoreSchema = v.object({
   linkAddresses: v.optional(dictionary(v.string())),
   exportAddresses: v.optional(partlyChecked<ExportAddresses>(dictionary(dictionary(v.unknown())))),
   usesProxy: v.optional(v.boolean()),
+  /** Its last address in the cluster, for the time until Serf is up. */
+  memberAddress: v.optional(v.string()),
 })
 
 /** What a host saves for itself: its identity in the cluster, and the addresses that it has assigned. */

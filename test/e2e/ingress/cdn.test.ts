@@ -13,7 +13,7 @@ import { followGuide } from '../../support/lab/follow-guide.ts'
 import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { noLab } from '../../support/lab/requirements.ts'
-import { run, runForMessages, SHOP_FILE, up } from '../../support/lab/shop.ts'
+import { run, runForMessages, SHOP_FILE, untilSettled, up } from '../../support/lab/shop.ts'
 import { buildNginx, NGINX } from '../../support/lab/static-site.ts'
 import { type Pebble, startPebble } from '../../support/pebble.ts'
 
@@ -127,6 +127,27 @@ describe('a site behind a CDN', { skip: noLab() }, () => {
     assert.deepEqual(await seenByApp(TUNNELED), [h3.address, 'https'])
     await run(h1, 'up', '-f', SHOP_FILE, '--force-recreate', 'tunnel')
     assert.deepEqual(await seenByApp(TUNNELED), [h3.address, 'https'])
+  })
+
+  test('trusts the tunnel throughout a restart of the node, and of its Serf', async () => {
+    const seen = new Set<string>()
+    let isRestarting = true
+    const restart = async () => {
+      await h1.docker('restart', 'serfnode-host')
+      await untilSettled(h1, 3)
+      await h1.docker('exec', 'serfnode-host', 's6-svc', '-k', '/run/service/serf')
+      await untilSettled(h1, 3)
+    }
+    const watch = async () => {
+      while (isRestarting) seen.add(await seenByApp(TUNNELED).then(String, String))
+    }
+    await Promise.all([
+      watch(),
+      restart().finally(() => {
+        isRestarting = false
+      }),
+    ])
+    assert.deepEqual([...seen], [`${h3.address},https`])
   })
 
   test("believes no other container, and lets nobody call the tunnel's way directly", async () => {

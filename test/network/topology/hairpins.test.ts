@@ -90,6 +90,11 @@ describe('hairpins', () => {
     assert.deepEqual(rules, ['8443>8101', '8443>8103', '8443>8105'])
     assert.match(table, /ip saddr \{ 10\.1\.0\.11 \} fib .* : 8101;/)
     assert.match(table, /ip daddr 203\.0\.113\.1 fib .* : 8103;/)
+    const withoutBackend = renderPortTable(
+      [{ ...route, backends: [], hairpins: plan(HAIRPIN).table }],
+      [],
+    )
+    assert.deepEqual([/: 8101;/.test(withoutBackend), /route0/.test(withoutBackend)], [true, false])
     assert.doesNotMatch(renderPortTable([route], []), /hairpin|saddr map/)
     assert.match(
       renderPortTable([route, { ...route, hairpins: plan(HAIRPIN).table }], []),
