@@ -1,5 +1,6 @@
 import { stableHash } from '../../lib/hash.ts'
 import { toProxyPem } from '../../spec/ingress/proxy-accepts.ts'
+import { toWildcard } from '../../spec/ingress/route-url.ts'
 import type { KeyPair } from '../../spec/ingress/routes.ts'
 import { isValidName } from './check-input.ts'
 
@@ -29,8 +30,6 @@ export const renderCertificates = (
     refused: names.filter((name) => !pems.get(name)),
   }
 }
-
-const toWildcard = (name: string): string => name.replace(/^[^.]+/, '*')
 
 /** A line of the list may have 64 KB. Further names may get the wildcard's certificate, which covers them. */
 const MAX_EXCEPTIONS = 250

@@ -1,8 +1,10 @@
 // What `host set` does for the settings of ingress before it sends them.
+
 import { resolve } from 'node:path'
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { toServiceKey } from '../../lib/replica-key.ts'
+import { toWildcard } from '../../spec/ingress/route-url.ts'
 import {
   findPemCertificates,
   listInvalidSettings,
@@ -56,7 +58,7 @@ export const checkNamesInSettings = (
   if (name) refuseOlderHosts(hosts, since, 'for default_certificate')
   if (services.length > 0) refuseOlderHosts(hosts, since, 'for a service in trusted_proxies')
   const deployed = replicas.map(({ project, service }) => toServiceKey(project, service))
-  const names = [name, name?.replace(/^[^.]+/, '*')]
+  const names = name ? [name, toWildcard(name)] : []
   const hasRoute = ingress?.urls.some((url) => url.certificate && names.includes(url.name))
   return [
     ...services

@@ -6,7 +6,7 @@ import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
-import { parseRouteUrl } from '../../spec/ingress/route-url.ts'
+import { parseRouteUrl, toWildcard } from '../../spec/ingress/route-url.ts'
 import { INGRESS_PROJECT } from '../../spec/ingress/system-project.ts'
 import type { ProjectContainer } from '../containers/project-containers.ts'
 import { listEngineContainers, listProjectContainers } from '../containers/project-containers.ts'
@@ -76,7 +76,7 @@ export const createNameFilter = (texts: readonly string[]) => {
   })
   return (name = ''): boolean =>
     names.length === 0 ||
-    [name, name.replace(/^[^.]+/, '*')].some((form) => names.includes(form.toLowerCase()))
+    [name, toWildcard(name)].some((form) => names.includes(form.toLowerCase()))
 }
 
 const PROXIES = { project: INGRESS_PROJECT, services: ['proxy'] }

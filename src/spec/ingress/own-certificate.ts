@@ -1,6 +1,8 @@
 // Reads a user's certificate, and says why the proxy or a browser would refuse it.
+
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
 import { toProxyPem } from './proxy-accepts.ts'
+import { toWildcard } from './route-url.ts'
 import type { KeyPair } from './routes.ts'
 
 type Problem = { problem: string }
@@ -86,7 +88,7 @@ export const findCertificateProblem = (
     .split(', ')
     .flatMap((entry) => /^dns:([\w*.-]+)$/.exec(entry)?.[1] ?? [])
   const missing = names.find(
-    (name) => !covered.includes(name) && !covered.includes(name.replace(/^[^.]+\./, '*.')),
+    (name) => !covered.includes(name) && !covered.includes(toWildcard(name)),
   )
   const has = covered.slice(0, 5).join(', ') || 'no name'
   return missing && `its subjectAltName has ${has}, but not ${missing}; get one with that name`

@@ -10,6 +10,9 @@ export const RouteNameSchema = v.pipe(
   v.regex(new RegExp(`^(?:\\*\\.)?${LABEL}(?:\\.${LABEL})*$`)),
 )
 
+/** The wildcard that covers a name: `*.example.com` for `shop.example.com`. A single label stays as it is. */
+export const toWildcard = (name: string): string => name.replace(/^[^.]+\./, '*.')
+
 /** `/api/v1`, without a final slash. Empty for all paths. */
 export const RoutePathSchema = v.pipe(
   v.string(),
