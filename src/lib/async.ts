@@ -50,6 +50,19 @@ export const runTogether = async (
   failure.signal.throwIfAborted()
 }
 
+/** Works on up to `limit` items at once, in their order. Rejects with the first failure, while the rest go on. */
+export const forEachConcurrently = async <T>(
+  items: readonly T[],
+  limit: number,
+  work: (item: T) => Promise<unknown>,
+): Promise<void> => {
+  const queue = items.values()
+  const worker = async (): Promise<void> => {
+    for (const item of queue) await work(item)
+  }
+  await Promise.all(Array.from({ length: limit }, worker))
+}
+
 /** Returns a function that runs tasks one at a time, each after the previous one has settled. */
 export const createSerialQueue = () => {
   let last: Promise<unknown> = Promise.resolve()

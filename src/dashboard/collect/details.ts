@@ -1,5 +1,6 @@
 import type { MachineUsage } from '../../history/machine-usage.ts'
 import type { UsageMinute } from '../../history/usage.ts'
+import { forEachConcurrently } from '../../lib/async.ts'
 import { isAlive, isInternalPort } from '../cluster-data.ts'
 import { connectMember } from '../link.ts'
 import type { DashboardItem, ItemDetails } from '../protocol.ts'
@@ -22,36 +23,31 @@ export const fetchDetails = async (
   const item = cluster.item(id)
   const sources = withDescendants(item, cluster).flatMap(({ source }) => source ?? [])
   const ids = new Set(sources.map(({ member }) => member))
-  const members = cluster.data.members
-    .filter((member) => ids.has(member.id) && isAlive(member))
-    .values()
+  const members = cluster.data.members.filter((member) => ids.has(member.id) && isAlive(member))
   const sums = new Map<number, UsageMinute>()
   let machine: MachineUsage | undefined
 
-  const worker = async (): Promise<void> => {
-    for (const target of members) {
-      // Nodes of older releases keep no usage history.
-      const response = await connectMember(cluster.link(), { target, signal })
-        .get('/v1/usage')
-        .catch(() => undefined)
-      if (item.kind === 'host' && (!machine || target.id === item.source?.member))
-        machine = response?.machine
-      const names = new Set(
-        sources.flatMap(({ member, usage }) => (member === target.id ? usage : [])),
-      )
-      for (const [name, minutes] of Object.entries(response?.usage ?? {})) {
-        for (const { at, cpu, memory, connections } of names.has(name) ? minutes : []) {
-          const sum = sums.get(at) ?? { at, cpu: 0, memory: 0, connections: 0 }
-          sum.cpu += cpu
-          sum.memory += memory
-          // A node's connections already include those of its replicas.
-          if (name === '' || !names.has('')) sum.connections += connections
-          sums.set(at, sum)
-        }
+  await forEachConcurrently(members, CONCURRENCY, async (target) => {
+    // Nodes of older releases keep no usage history.
+    const response = await connectMember(cluster.link(), { target, signal })
+      .get('/v1/usage')
+      .catch(() => undefined)
+    if (item.kind === 'host' && (!machine || target.id === item.source?.member))
+      machine = response?.machine
+    const names = new Set(
+      sources.flatMap(({ member, usage }) => (member === target.id ? usage : [])),
+    )
+    for (const [name, minutes] of Object.entries(response?.usage ?? {})) {
+      for (const { at, cpu, memory, connections } of names.has(name) ? minutes : []) {
+        const sum = sums.get(at) ?? { at, cpu: 0, memory: 0, connections: 0 }
+        sum.cpu += cpu
+        sum.memory += memory
+        // A node's connections already include those of its replicas.
+        if (name === '' || !names.has('')) sum.connections += connections
+        sums.set(at, sum)
       }
     }
-  }
-  await Promise.all(Array.from({ length: CONCURRENCY }, worker))
+  })
   const node = ['node', 'child'].includes(item.kind) && item.source && cluster.sourceMember(item)
   return {
     minutes: [...sums.values()].sort((a, b) => a.at - b.at),

@@ -1,7 +1,9 @@
 // Decides which image a name stands for, and changes nothing. It is the one that `up` last deployed
 // under that name, from any host, unless a user has built, pulled or tagged the name here since.
+
 import type { Docker, ImageInspect } from '../../drivers/docker/client.ts'
 import { matchesPlatform } from '../../drivers/docker/platform.ts'
+import { forEachConcurrently } from '../../lib/async.ts'
 import { findCopies, isSameImage } from '../../runtime/images/find-image.ts'
 import type { ClusterImages, DeployedImageView } from './cluster-images.ts'
 import { type ImageUse, imageKey } from './service-images.ts'
@@ -95,17 +97,13 @@ export const findProjectImages = async (
   uses: readonly ImageUse[],
   search: ImageSearch,
 ): Promise<FoundImages> => {
-  const queue = uses.values()
   const found: FoundImages = new Map()
   const taken = new Set<string>()
-  const work = async (): Promise<void> => {
-    for (const use of queue) {
-      if (taken.has(imageKey(use))) continue
-      taken.add(imageKey(use))
-      found.set(imageKey(use), await findImageOf(use, search))
-    }
-  }
-  await Promise.all(Array.from({ length: CONCURRENT_SEARCHES }, work))
+  await forEachConcurrently(uses, CONCURRENT_SEARCHES, async (use) => {
+    if (taken.has(imageKey(use))) return
+    taken.add(imageKey(use))
+    found.set(imageKey(use), await findImageOf(use, search))
+  })
   return found
 }
 

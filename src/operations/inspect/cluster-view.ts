@@ -5,6 +5,7 @@ import {
   createMemberClient,
 } from '../../connect/api/agent-client.ts'
 import { NodeError } from '../../connect/api/node-error.ts'
+import { forEachConcurrently } from '../../lib/async.ts'
 import { describeError } from '../../lib/errors.ts'
 import type { ReportedNodeStatus } from '../../views/node-status.ts'
 import { formatPorts } from '../../views/text/format.ts'
@@ -55,11 +56,9 @@ export const fetchMemberStatuses = async (
 ): Promise<{ member: ClusterMember; answer: StatusResult }[]> => {
   const members = await listCurrentMembers(context)
   const results: { member: ClusterMember; answer: StatusResult }[] = []
-  const queue = members.values()
-  const worker = async (): Promise<void> => {
-    for (const member of queue) results.push({ member, answer: await fetchStatus(member, context) })
-  }
-  await Promise.all(Array.from({ length: MAX_CONCURRENT }, worker))
+  await forEachConcurrently(members, MAX_CONCURRENT, async (member) => {
+    results.push({ member, answer: await fetchStatus(member, context) })
+  })
   return results
 }
 

@@ -1,8 +1,10 @@
 // A replica counts as ready even if it never opens its port, and a changed `port` restarts nothing.
 // So `up` looks at the sockets of one container of each routed service.
+
 import { createHostClient } from '../../../connect/api/host-client.ts'
 import { type HostEngine, toHostEngines } from '../../../connect/engine/cluster-engines.ts'
 import { requireHostNode } from '../../../connect/nodes/find-host.ts'
+import { forEachConcurrently } from '../../../lib/async.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { ipFamily } from '../../../lib/ip.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
@@ -43,13 +45,12 @@ export const checkListening = async (
     return !problems.get(service)
   }
   // A runtime such as gVisor keeps its sockets out of the kernel's tables.
-  const queue = Object.entries(up.settings?.ingress?.routes ?? {})
-    .filter(([service, routes]) => routes.length > 0 && !up.specs[service]?.host.Runtime)
-    .values()
-  const work = async (): Promise<void> => {
-    for (const [service, routes] of queue) await pollUntil(() => check(service, routes), limits)
-  }
-  await Promise.all(Array.from({ length: CONCURRENCY }, work))
+  const routed = Object.entries(up.settings?.ingress?.routes ?? {}).filter(
+    ([service, routes]) => routes.length > 0 && !up.specs[service]?.host.Runtime,
+  )
+  await forEachConcurrently(routed, CONCURRENCY, ([service, routes]) =>
+    pollUntil(() => check(service, routes), limits),
+  )
   signal.throwIfAborted()
   const lines = [...problems.values()].filter(Boolean)
   if (lines.length === 0) return

@@ -1,10 +1,12 @@
 // Asks for each URL of an `up` through one host's proxy, and warns of those that do not work.
+
 import { createHostClient } from '../../../connect/api/host-client.ts'
 import { execBridge } from '../../../connect/bridge/bridge.ts'
 import type { BridgeProcess } from '../../../connect/bridge/multiplex.ts'
 import { portBridgeCommand } from '../../../connect/bridge/program.ts'
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { toHostEngines } from '../../../connect/engine/cluster-engines.ts'
+import { forEachConcurrently } from '../../../lib/async.ts'
 import { describeError } from '../../../lib/errors.ts'
 import { formatAdvice } from '../../../lib/steps.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
@@ -43,18 +45,15 @@ export const checkUrls = async (
   const faults = new Map<UrlView, UrlFault | undefined>()
   let failure: unknown
   // The others have had their warning.
-  const queue = urls.filter(({ hosts, redirects_to }) => hosts.length > 0 && !redirects_to).values()
-  const work = async (): Promise<void> => {
-    for (const url of queue) faults.set(url, await check(url))
-  }
+  const served = urls.filter(({ hosts, redirects_to }) => hosts.length > 0 && !redirects_to)
   const notice = setTimeout(() => progress.update('trying the URLs'), QUIET_MS)
-  await Promise.all(
-    Array.from({ length: CONCURRENCY }, () =>
-      work().catch((error: unknown) => {
-        failure ??= error
-      }),
-    ),
-  )
+  await forEachConcurrently(served, CONCURRENCY, async (url) => {
+    try {
+      faults.set(url, await check(url))
+    } catch (error) {
+      failure ??= error
+    }
+  })
   ended.abort()
   clearTimeout(notice)
   progress.done()
