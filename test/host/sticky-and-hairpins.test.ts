@@ -1,8 +1,10 @@
 // What a simulated cluster's routes make of a host's topology.
+
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { planProxyInput } from '../../src/host/ingress/plan-proxy.ts'
 import { toHairpinTopology } from '../../src/host/network/hairpin-topology.ts'
+import { createHostNames } from '../../src/host/network/host-names.ts'
 import { toTopology } from '../../src/scheduler/addresses/topology.ts'
 import { setRoutes } from '../../src/scheduler/ingress/routes.ts'
 import type { Route } from '../../src/spec/ingress/routes.ts'
@@ -10,6 +12,7 @@ import { parseIngressSettings } from '../../src/spec/ingress/settings.ts'
 import { DEFAULT_PLACEMENT, type ServiceSpec } from '../../src/spec/service/service-spec.ts'
 import { on } from '../scheduler/addresses/fixtures.ts'
 import { createSimulation } from '../scheduler/simulation.ts'
+import { createMemoryStore } from './fixtures.ts'
 
 const deploy = (keys: Partial<Route>, spec: Partial<ServiceSpec> = {}) => {
   const sim = createSimulation(2)
@@ -79,5 +82,21 @@ describe('hairpins', () => {
       trustedServices: ['shop/tunnel'],
     })
     assert.deepEqual(read({ allow: ['10.0.0.0/8'] }, {}, 'fd00::1')?.hostAddresses, [])
+  })
+
+  test('keep the address of the host while a restarted node lists no member', () => {
+    const [{ view }, store] = [deploy({ allow: ['10.0.0.0/8'] }), createMemoryStore()]
+    const readInNewNode = (members: Map<string, string>) => {
+      const { keepMemberAddress } = createHostNames({
+        store,
+        apiPorts: { own: 7000 },
+        onError: assert.ifError,
+      } as never)
+      return toHairpinTopology(view, members, () => parseIngressSettings({}), keepMemberAddress)
+        .hairpin?.hostAddresses
+    }
+    const own = view.state.hosts.get(view.self)?.member ?? ''
+    assert.deepEqual(readInNewNode(new Map([[own, '192.0.2.1']])), ['192.0.2.1'])
+    assert.deepEqual(readInNewNode(new Map()), ['192.0.2.1'])
   })
 })
