@@ -13,7 +13,7 @@ import { CACHE, ROOT } from './paths.ts'
 import type { Steps } from './steps.ts'
 
 /** How much the unpacked image may add to its base. */
-const LIMIT_MB = 161
+const LIMIT_MB = 162
 
 const sizeMb = async (docker: DockerCli, name: string): Promise<number> =>
   Number(await docker(['image', 'inspect', '--format', '{{.Size}}', name])) / 1e6

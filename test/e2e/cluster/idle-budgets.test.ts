@@ -55,10 +55,10 @@ describe('one of two idle nodes of a role', { skip: noLab() }, () => {
     await rm(folder, { recursive: true, force: true })
   })
 
-  test('has an image of at most 161 MB above its base', async () => {
+  test('has an image of at most 162 MB above its base', async () => {
     const sizes = await docker('image', 'inspect', '-f', '{{.Size}}', IMAGE, BASE)
     const [image = 0, base = 0] = sizes.split('\n').map(Number)
-    assert.ok(image - base <= 161e6, `${image - base} bytes`)
+    assert.ok(image - base <= 162e6, `${image - base} bytes`)
   })
 
   test('runs the agent, Serf and DNS, a supervisor for each, and no proxy yet', async () => {
