@@ -28,6 +28,7 @@ services:
     x-serfnode:
       members: true
       primary: { http: ":8008/primary" }
+      backup: { dump: [db-dump], restore: [mariadb, --binary-mode] }
 
 networks:
   # Galera's ports ask for no password. Put no other service on this network.

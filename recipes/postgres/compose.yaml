@@ -30,6 +30,9 @@ services:
     x-serfnode:
       members: true
       primary: { http: ":8008/primary" }
+      backup:
+        dump: [on-primary, dump-all]
+        restore: [on-primary, psql, -X, -q, -o, /dev/null, -v, ON_ERROR_STOP=1, -d, postgres]
 
   etcd:
     build: { context: ., target: etcd }
@@ -49,6 +52,7 @@ services:
       start_interval: 2s
     x-serfnode:
       members: true
+      backup: false # it has only the lock
 
 networks:
   etcd: { internal: true }

@@ -6,6 +6,7 @@ import { COMPOSE_COMMANDS } from './compose/registry.ts'
 
 const identityCommands = () => import('./commands/cluster/host-identity.ts')
 const contextCommands = () => import('./commands/cluster/context-clusters.ts')
+const backupCommands = () => import('./commands/app/backup.ts')
 const hostCommands = () => import('./commands/cluster/host.ts')
 
 const CURRENT_COMMANDS = {
@@ -22,6 +23,9 @@ const CURRENT_COMMANDS = {
   config: async () => (await import('./commands/app/config.ts')).config,
   'jobs ls': async () => (await import('./commands/app/jobs.ts')).jobsLs,
   'jobs run': async () => (await import('./commands/app/jobs.ts')).jobsRun,
+  'backup ls': async () => (await backupCommands()).backupLs,
+  'backup now': async () => (await backupCommands()).backupNow,
+  'backup restore': async () => (await backupCommands()).backupRestore,
 
   'host ls': async () => (await hostCommands()).hostLs,
   'host add': async () => (await import('./commands/cluster/host-add.ts')).hostAdd,
@@ -108,12 +112,18 @@ export const PARENT_COMMANDS: Readonly<Record<string, string>> = {
   context: 'manage the clusters and Docker engines that you can choose by name',
   plugin: 'use Serfnode as docker serfnode, or as docker compose',
   jobs: 'list the scheduled jobs, or run one now',
+  backup: 'list, take or restore the off-site backups of a project',
   ingress: 'list the URLs and their certificates, or print the local root certificate',
   alerts: 'list what is wrong, or test the receivers of alerts',
 }
 
 /** What a parent command runs without a subcommand. */
-export const DEFAULT_SUBCOMMANDS: readonly string[] = ['jobs ls', 'alerts ls', 'ingress ls']
+export const DEFAULT_SUBCOMMANDS: readonly string[] = [
+  'jobs ls',
+  'backup ls',
+  'alerts ls',
+  'ingress ls',
+]
 
 export const COMMANDS: Readonly<Record<string, CommandLoader>> = {
   ...CURRENT_COMMANDS,

@@ -114,6 +114,8 @@ const dispatch = async (
     for (const name of await completeNames(argv[1], context)) out.line(name)
     return 0
   }
+  if (argv[0] === '__backup')
+    return (await import('../operations/backup/worker/run-worker.ts')).runWorker(argv[1], context)
   if (argv[0] === 'help' && argv[1] === 'environment') {
     const { renderEnvironmentHelp } = await import('./help/environment.ts')
     out.write(renderEnvironmentHelp(out.columns ?? 80))

@@ -118,7 +118,12 @@ export type DashboardItem = {
   overload?: string | undefined
   restarts?: number | undefined
   job?:
-    | { schedule: string; next_run?: string | undefined; runs: readonly DashboardRun[] }
+    | {
+        schedule: string
+        next_run?: string | undefined
+        runs: readonly DashboardRun[]
+        backup?: { last_good?: string | undefined }
+      }
     | undefined
   /** The latest standby copy of a service's volumes. */
   standby?: { host: string; taken: string } | undefined

@@ -43,6 +43,14 @@ export const ScheduleRecordSchema = v.object({
       host: v.optional(v.string()),
     }),
   ),
+  /** For a backup job. `since` identifies its series of backups, which ends with the job or its repository. */
+  backup: v.optional(
+    v.object({
+      repository: v.string(),
+      since: UnixTimeSchema,
+      succeededAt: v.optional(UnixTimeSchema),
+    }),
+  ),
 })
 
 /** `schedule/PROJECT/SERVICE`. */

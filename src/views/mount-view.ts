@@ -20,7 +20,7 @@ export const toMountViews = (
     const users = owners.filter((id) => !known.has_content || known.hosts.includes(id))
     return users.length > 0 || known.home === undefined ? users : [known.home]
   }
-  return listBindMounts(spec.host).map(({ source, target }) => {
+  return listBindMounts(spec.host).map(({ source, target, isWritable }) => {
     const known = spec.paths?.find((each) => each.source === source)
     const { path, copy, is_data } = known ?? {}
     return {
@@ -30,6 +30,7 @@ export const toMountViews = (
       ...(path !== undefined && { path }),
       ...(copy !== undefined && { copy }),
       ...(is_data && { is_data }),
+      ...(isWritable && { is_writable: true }),
     }
   })
 }

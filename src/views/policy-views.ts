@@ -30,7 +30,7 @@ export const toJobViews = (view: ClusterView): JobView[] =>
   [...view.state.services].flatMap(([serviceKey, { spec, deleting }]) => {
     if (!spec.schedule || deleting) return []
     const [project, service] = splitServiceKey(serviceKey)
-    const { nextAt, obstacle, failure } = view.state.schedules.get(serviceKey) ?? {}
+    const { nextAt, obstacle, failure, backup } = view.state.schedules.get(serviceKey) ?? {}
     const steps = (obstacle || failure?.type === 'missed') && findSteps(serviceKey, view)
     return {
       project,
@@ -45,6 +45,12 @@ export const toJobViews = (view: ClusterView): JobView[] =>
         reason: failure.reason,
         host: failure.host,
       },
+      ...(backup && {
+        backup: {
+          series: Math.round(backup.since).toString(36),
+          last_good: backup.succeededAt === undefined ? undefined : toIso(backup.succeededAt),
+        },
+      }),
     }
   })
 

@@ -1,11 +1,20 @@
 import * as v from 'valibot'
 import { described } from '../../lib/described-schemas.ts'
+import { COPIED_PATH_PATTERN } from '../../spec/service/copied-paths.ts'
 import { SetVolumeSchema, VolumeSetSchema } from '../../spec/service/volume-sets.ts'
 import { ShortStringSchema, TransferBodySchema } from './requests.ts'
 
 export const SetSnapshotBodySchema = v.strictObject({
   ...TransferBodySchema.entries,
-  volumes: v.pipe(v.array(SetVolumeSchema.entries.name), v.minLength(1)),
+  volumes: v.pipe(
+    described(
+      v.array(
+        v.union([SetVolumeSchema.entries.name, v.pipe(v.string(), v.regex(COPIED_PATH_PATTERN))]),
+      ),
+      'Names of volumes, and absolute paths of the host. That of a folder ends with a slash.',
+    ),
+    v.minLength(1),
+  ),
   peers: described(
     v.array(ShortStringSchema),
     'The ids of the other hosts that get a request with this `id`. All copies are of one moment.',

@@ -42,6 +42,7 @@ export const HELP_GROUPS: readonly HelpGroup[] = [
         'list or delete volumes; make one of a folder',
       ],
       [['volume export', 'volume import'], 'write or read a tar archive'],
+      [['backup ls', 'backup now', 'backup restore'], 'list, take or restore off-site backups'],
       [['volume accept', 'volume forget'], 'start without the standby; start empty'],
     ],
   },

@@ -31,8 +31,13 @@ const describeRun = ({
     .filter(Boolean)
     .join(' · ')
 
-export const Schedule = ({ job: { schedule, next_run, runs } }: { job: Job }) => (
+export const Schedule = ({ job: { schedule, next_run, runs, backup } }: { job: Job }) => (
   <dl>
+    {backup && (
+      <Fact label="Last good backup">
+        {backup.last_good ? <TimeAgo time={backup.last_good} /> : 'none yet'}
+      </Fact>
+    )}
     <Fact label="Schedule">
       <code>{schedule}</code>
     </Fact>

@@ -199,7 +199,12 @@ const serviceItem = (
     ],
     ...(schedule && {
       verbs: [],
-      job: { schedule, next_run: job?.next_run, runs: jobs?.find(isOwn)?.runs ?? [] },
+      job: {
+        schedule,
+        next_run: job?.next_run,
+        runs: jobs?.find(isOwn)?.runs ?? [],
+        ...(job?.backup && { backup: job.backup }),
+      },
     }),
   }
 }

@@ -1,6 +1,7 @@
 import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
+import { BACKUP_SERVICE } from '../../spec/service/backup.ts'
 import type { OperationContext } from '../context.ts'
 import { type ProjectOptions, requireProject, resolveProject } from '../project/find-project.ts'
 import { findOrphans, warnOfOrphans } from '../up/orphans.ts'
@@ -43,6 +44,9 @@ export const toDownTarget = async (
     if (orphans.length > 0 && !removeOrphans) warnOfOrphans(orphans, context, remedy)
     return [
       ...selected.filter((service) => existing.includes(service)),
+      ...existing.filter(
+        (each) => each === BACKUP_SERVICE && services.length === 0 && !orphans.includes(each),
+      ),
       ...(removeOrphans ? orphans : []),
     ]
   }

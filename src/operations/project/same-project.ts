@@ -2,16 +2,21 @@
 
 import { CommandError } from '../../lib/command-error.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
+import { BACKUP_SERVICE } from '../../spec/service/backup.ts'
 
 /** In any profile of the file. */
-export const isDefined = ({ services, source }: LoadedProject, service: string): boolean =>
-  Object.hasOwn(services, service) || source.disabledServices.includes(service)
+export const isDefined = (project: LoadedProject, service: string): boolean =>
+  Object.hasOwn(project.services, service) ||
+  project.source.disabledServices.includes(service) ||
+  (service === BACKUP_SERVICE && Boolean(project['x-serfnode']?.backup?.to))
 
-/** Throws CommandError if the file defines none of the `deployed` services. */
+/** Throws CommandError if the file defines none of the deployed `services`. */
 export const assertSameProject = (
   project: LoadedProject | undefined,
-  deployed: readonly string[],
+  services: readonly string[],
 ): void => {
+  // Any two apps may have this job in common.
+  const deployed = services.filter((service) => service !== BACKUP_SERVICE)
   if (!project || deployed.length === 0) return
   if (deployed.some((service) => isDefined(project, service))) return
   const { name } = project

@@ -120,6 +120,7 @@ const toUnreadable = (
   clock: number,
 ): ScheduleRecord => ({
   expression: formatSchedule(schedule),
+  backup: stored?.backup,
   failure: {
     type: 'missed',
     plannedAt: stored?.failure?.plannedAt ?? clock,

@@ -46,7 +46,8 @@ const NO_HOST_IN_TIME = 'no host was up in time'
 export const planSchedule = (input: ScheduleInput): ScheduleRecord => {
   const { serviceKey, schedule, status, needsVotes } = input
   const expression = formatSchedule(schedule)
-  if (input.isSuspended) return { expression, handledRequest: input.requestedAt }
+  if (input.isSuspended)
+    return trackBackups({ expression, handledRequest: input.requestedAt }, input)
   const record = RULES.reduce(
     (current, rule) => rule(current, input),
     input.record ?? { expression, handledRequest: input.requestedAt },
@@ -178,6 +179,19 @@ const clearFailure: ScheduleRule = (record, { logged, clock }) => {
   return isMadeGood || !isPlausible(failure.plannedAt) ? cleared : record
 }
 
+/** The log of runs is short, so the record keeps the last success. */
+const trackBackups: ScheduleRule = (record, { schedule, record: stored, logged, clock }) => {
+  const repository = schedule.backup
+  if (repository === undefined) return record
+  const series =
+    stored?.backup?.repository === repository ? stored.backup : { repository, since: clock }
+  const successes = logged.flatMap(({ state, scheduled: { beganAt } }) =>
+    state === 'succeeded' && beganAt >= series.since ? beganAt : [],
+  )
+  const succeededAt = Math.max(series.succeededAt ?? 0, ...successes)
+  return { ...record, backup: { ...series, ...(succeededAt > 0 && { succeededAt }) } }
+}
+
 /** Each gets the record as the one before has left it. */
 const RULES = [
   startFromNow,
@@ -189,6 +203,7 @@ const RULES = [
   giveUpExpiredTimes,
   giveUpExpiredRequest,
   clearFailure,
+  trackBackups,
 ]
 
 /** `handled` keeps it from being due again. */

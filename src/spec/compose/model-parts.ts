@@ -1,7 +1,9 @@
 import type {
+  BackupCommands,
   ComposeAcmeDns,
   ComposeAlerts,
   ComposeAutoscale,
+  ComposeBackup,
   ComposeRoute,
   ComposeSchedule,
 } from './policy-model.ts'
@@ -231,6 +233,7 @@ export type ServiceExtension = SerfnodeExtension & {
   members?: boolean | { needs: number }
   /** `http` is like `:8008/primary`. */
   primary?: { http: string }
+  backup?: boolean | BackupCommands
 }
 
 export type ProjectExtension = SerfnodeExtension &
@@ -240,6 +243,7 @@ export type ProjectExtension = SerfnodeExtension &
     /** By the event's key as it is written. */
     handlers?: Record<string, ComposeHandler>
     alerts?: ComposeAlerts
+    backup?: ComposeBackup
     acme_dns?: ComposeAcmeDns
   }
 

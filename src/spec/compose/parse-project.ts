@@ -101,7 +101,10 @@ export const usedResources = (
   all: ComposeProject['services'],
 ): Sections => {
   const services = Object.values(project.services)
-  const references = [...services, ...contextBuilds(services, all)].flatMap(listReferences)
+  const references = [
+    ...[...services, ...contextBuilds(services, all)].flatMap(listReferences),
+    ...(project['x-serfnode']?.backup?.secrets ?? []).map((key) => ({ kind: 'secrets', key })),
+  ]
   return Object.fromEntries(
     RESOURCE_KINDS.flatMap((kind) => {
       const used = Object.entries(project[kind] ?? {}).filter(([key]) =>

@@ -24,7 +24,7 @@ export const partitionPolicy = (
 /**
  * Host paths that exist on every host and hold no data, so mounting them does not pin a service.
  */
-const UNIVERSAL_PATHS = /^\/(etc\/(localtime|timezone)$|usr\/share\/zoneinfo)/
+export const UNIVERSAL_PATHS = /^\/(etc\/(localtime|timezone)$|usr\/share\/zoneinfo)/
 
 type PlacementInputs = {
   /** The paths that the image declares as volumes. */

@@ -1,4 +1,5 @@
 // The policies in `x-serfnode`, as `serfnode config` prints them.
+import type { KeepPolicy } from '../service/backup.ts'
 import type { AlertFormat } from '../service/policies.ts'
 
 export type ComposeSchedule = {
@@ -22,6 +23,22 @@ export type ComposeAlerts = { [Key in AlertFormat | 'heartbeat']?: string[] } & 
   heartbeat_interval?: string
   resolve_after?: string
 }
+
+/** `to` is empty if its variable is. */
+export type ComposeBackup = {
+  to: string
+  cron?: string
+  timezone?: string
+  keep?: KeepPolicy | 'all'
+  environment?: Record<string, string>
+  secrets?: string[]
+  options?: string[]
+  exclude?: string[]
+  rehearse?: string
+  timeout?: string
+}
+
+export type BackupCommands = { dump: string[]; restore: string[] }
 
 export type VolumeExtension = { standby?: ComposeStandby }
 

@@ -14,6 +14,8 @@ export const ScheduleSchema = v.object({
   deadline: PositiveSchema,
   /** How long a run may take, with its retries. */
   timeout: v.optional(PositiveSchema),
+  /** Only for the job of `x-serfnode.backup`: a hash of its repository. */
+  backup: v.optional(v.string()),
 })
 
 export type Schedule = v.InferOutput<typeof ScheduleSchema>

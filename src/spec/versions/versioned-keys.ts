@@ -49,6 +49,7 @@ export const VERSIONED_KEYS = {
   'response-rules': { key: 'hsts, response_headers or compress in a route', since: '1.15.0', inRoute: (route) => route.hsts || route.response_headers || route.compress },
   'app-protocol': { key: 'protocol in a route', since: '1.15.0', inRoute: (route) => route.protocol },
   'proxy-settings': { key: 'default_certificate, or a service in trusted_proxies', since: '1.15.0' },
+  backup: { key: 'x-serfnode.backup', since: '1.16.0', inService: (spec) => spec.schedule?.backup },
 } as const satisfies Record<string, VersionedKey>
 
 export type Capability = keyof typeof VERSIONED_KEYS

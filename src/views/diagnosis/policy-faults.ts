@@ -12,6 +12,7 @@ const findJobFault = ({
   project,
   service,
   failure,
+  backup,
   steps = [],
 }: JobView): LinkedFault | undefined => {
   if (!failure) return undefined
@@ -23,7 +24,7 @@ const findJobFault = ({
     severity: 'warning',
     project,
     service,
-    summary: `the job ${key} ${isMissed ? 'has missed a run' : 'has failed'}`,
+    summary: `${backup ? `the backup of ${project}` : `the job ${key}`} ${isMissed ? 'has missed a run' : 'has failed'}`,
     detail: `due at ${failure.planned.slice(0, 19)}Z: ${failure.reason}`,
     steps: [
       ...steps,

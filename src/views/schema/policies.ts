@@ -25,6 +25,17 @@ export const JobSchema = v.strictObject({
       'The last run that failed or was missed, until a later one succeeds.',
     ),
   ),
+  backup: v.optional(
+    described(
+      v.strictObject({
+        series: describedString('Identifies the backups that this deployment takes.'),
+        last_good: v.optional(
+          described(TimestampSchema, 'When the last run that succeeded began.'),
+        ),
+      }),
+      'Only for the job of `x-serfnode.backup`.',
+    ),
+  ),
 })
 
 export const JobRunSchema = v.strictObject({

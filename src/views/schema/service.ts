@@ -14,6 +14,7 @@ export const MountSchema = v.strictObject({
   hosts: v.array(describedString('The id of a host on which it mounts `source` itself.')),
   copy: v.optional(describedString('The hash of the content that it mounts on other hosts.')),
   is_data: v.optional(described(v.boolean(), 'A service of the project writes there.')),
+  is_writable: v.optional(described(v.boolean(), 'This service may write there.')),
 })
 
 export const ProjectServiceSchema = v.strictObject({

@@ -1,3 +1,4 @@
+import type { HostClient } from '../../../connect/api/host-client.ts'
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
@@ -7,7 +8,7 @@ import { awaitRun, findJobs, SETUP_HINT } from '../../../operations/project/sche
 import type { JobRunView } from '../../../views/policy-views.ts'
 import { formatUtc } from '../../../views/text/format.ts'
 import { jobName, runState } from '../../../views/text/replica-labels.ts'
-import { argument, defineCommand, jsonOption, option } from '../../command.ts'
+import { argument, type CommandContext, defineCommand, jsonOption, option } from '../../command.ts'
 import { projectOptions } from '../../options/project.ts'
 import {
   formatRunDuration,
@@ -69,12 +70,22 @@ export const jobsRun = defineCommand<ProjectOptions & { job: string; detach?: bo
     const [name = '', ...others] = jobs.map(jobName)
     if (others.length > 0)
       throw new CommandError('usage', `name one job of ${job}: ${[name, ...others].join(', ')}`)
-    const { planned } = await host.post(`/v1/jobs/${name}/run`)
-    if (detach) return 0
-    const progress = createProgress(context.err)
-    const run = await awaitRun(host, name, planned, progress).finally(progress.done)
-    for (const line of run.output ?? []) context.out.line(printable(line))
-    context.err.line(printable(`${name}: ${describeRun({ ...run, manual: false })}`))
-    return run.state === 'succeeded' ? 0 : run.exit_code || 1
+    return runJobNow(host, name, detach, context)
   },
 })
+
+/** Resolves to the run's exit code. */
+export const runJobNow = async (
+  host: HostClient,
+  name: string,
+  detach: boolean | undefined,
+  context: CommandContext,
+): Promise<number> => {
+  const { planned } = await host.post(`/v1/jobs/${name}/run`)
+  if (detach) return 0
+  const progress = createProgress(context.err)
+  const run = await awaitRun(host, name, planned, progress).finally(progress.done)
+  for (const line of run.output ?? []) context.out.line(printable(line))
+  context.err.line(printable(`${name}: ${describeRun({ ...run, manual: false })}`))
+  return run.state === 'succeeded' ? 0 : run.exit_code || 1
+}

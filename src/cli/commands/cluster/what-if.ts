@@ -5,6 +5,7 @@ import { formatSteps } from '../../../lib/steps.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { findMoves, printMoves } from '../../../operations/hosts/follow-moves.ts'
 import { toRiskPrefixes } from '../../../operations/hosts/report-risks.ts'
+import { formatAge } from '../../../spec/units.ts'
 import { type ClusterProblem, isCritical } from '../../../views/diagnosis/problem.ts'
 import { describeRisks, formatAllRisks } from '../../../views/text/describe-risks.ts'
 import { replicaHostName, replicaName } from '../../../views/text/replica-labels.ts'
@@ -15,7 +16,7 @@ type WhatIfCommandOptions = { kill?: string[]; json?: boolean }
 
 const printRisks = async (
   host: HostClient,
-  outages: readonly ClusterProblem[],
+  { outages, backups }: { outages: readonly ClusterProblem[]; backups: readonly BackupAge[] },
   json: boolean | undefined,
   context: CommandContext,
 ) => {
@@ -26,7 +27,7 @@ const printRisks = async (
       const { reason, steps } = describeRisks([risk])
       return { ...risk, reason, steps, advice: formatSteps(steps) }
     })
-    out.line(JSON.stringify({ hosts, outages, risks: described }, null, 2))
+    out.line(JSON.stringify({ hosts, outages, risks: described, backups }, null, 2))
   } else if (hosts < 2)
     out.line(
       `all services stop with the only host; to add another: ${commandPrefix(context)} host add`,
@@ -36,7 +37,15 @@ const printRisks = async (
     const caveat = outages.length > 0 ? 'apart from what is down now, ' : ''
     for (const line of [caveat + headline, ...lines]) out.line(printable(line))
   }
+  if (!json) for (const each of backups) out.line(printable(describeBackupAge(each, context)))
 }
+
+type BackupAge = { project: string; last_good?: string | undefined }
+
+const describeBackupAge = ({ project, last_good }: BackupAge, context: CommandContext): string =>
+  last_good
+    ? `if all hosts were lost: the last good backup of ${project} is ${formatAge(Math.max(0, Date.now() - Date.parse(last_good)))} old`
+    : `if all hosts were lost: this deployment of ${project} has no good backup; take one with: ${commandPrefix(context)} backup now -p ${project}`
 
 export const whatIf = defineCommand<WhatIfCommandOptions>({
   summary: 'show what would stop or move if a host died',
@@ -57,7 +66,10 @@ export const whatIf = defineCommand<WhatIfCommandOptions>({
     if (!json)
       for (const each of outages) context.out.write(formatProblem(each, context.out, Date.now()))
     if (kill.length === 0) {
-      await printRisks(host, outages, json, context)
+      const backups = (before.jobs ?? []).flatMap(({ project, backup }) =>
+        backup ? { project, last_good: backup.last_good } : [],
+      )
+      await printRisks(host, { outages, backups }, json, context)
       return 0
     }
     const after = await host.hosts({ without: kill.join() })

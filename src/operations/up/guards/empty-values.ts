@@ -10,4 +10,7 @@ export const warnOfEmptyValues = ({ project, settings }: UpRequest): UpVerdict[]
     ...Object.entries(settings.ingress?.acme_dns?.environment ?? {}).flatMap(([name, value]) =>
       value ? [] : `x-serfnode.acme_dns.environment.${name} is empty`,
     ),
+    ...(project['x-serfnode']?.backup?.to === ''
+      ? ['x-serfnode.backup.to is empty, so no backups are set up']
+      : []),
   ].map((text) => warning(`${text}; is its variable set?`))

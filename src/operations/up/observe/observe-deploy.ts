@@ -68,7 +68,12 @@ export const observeDeploy = async (
     options.removeOrphans || options.deps === false || (options.rerunsJobs === false && hasJob)
   const deployed = needsServices ? await readProjectServices(connection, project.name) : []
   const removed = options.removeOrphans ? findOrphans(project, deployed) : before.agreedRemovals
-  const specSources = { project, options, drafts, mounts, deployed, nonce: randomUUID() }
+  const backupJob =
+    before.backup &&
+    (await (
+      await import('../../backup/backup-job.ts')
+    ).observeBackupJob(project, before.backup, connection, deps))
+  const specSources = { project, options, drafts, mounts, deployed, backupJob, nonce: randomUUID() }
   const specs = toStoredSpecs(specSources, mounts.plans)
   const { ingress, problems } = toIngressRequest(before, specs)
   const settings = withKnownSettings({ ...before.settings, ingress }, cluster)

@@ -2,8 +2,10 @@
 import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
 import { toAlertSettings } from '../../../spec/compose/policies.ts'
 import type { AcmeDns } from '../../../spec/ingress/acme-dns.ts'
+import type { BackupSettings } from '../../../spec/service/backup.ts'
 import type { ProjectSettings } from '../../../spec/service/project-settings.ts'
 import type { PlacementView } from '../../../views/placement-view.ts'
+import { readBackupSettings } from '../../backup/backup-settings.ts'
 import { selectServices } from '../../project/select-services.ts'
 import { checkFlags, checkProject } from '../checks.ts'
 import { narrowProject } from '../guards/check-selection.ts'
@@ -26,6 +28,8 @@ export type UpRequest = {
   /** Without the routes, which get their ports from the images. */
   settings: ProjectSettings
   routes: DeclaredRoutes
+  /** Undefined if this command leaves the project's backups as they are. */
+  backup?: BackupSettings | undefined
 }
 
 /** The request, and the cluster as it was before this command. */
@@ -46,7 +50,11 @@ export const readRequest = async (
   checkProject(narrowed, project.services)
   checkFlags(project, selected, options)
   const routes = await readDeclaredRoutes(project, selected)
-  return { project, options, selected, narrowed, settings, routes }
+  // Not for `create`, which would suspend the job, nor for what deploys a service on the side.
+  const isDeploy =
+    options.start !== false && options.rerunsJobs !== false && options.oneOff === undefined
+  const backup = isDeploy ? await readBackupSettings(project) : undefined
+  return { project, options, selected, narrowed, settings, routes, backup }
 }
 
 /** `run` names exactly the dependencies to deploy, which may be none. */

@@ -5,6 +5,7 @@ import { checkOldProxies } from '../../legacy/up/released-keys.ts'
 import { judgeMounts } from '../../mounts/judge-mounts.ts'
 import { checkTakeOver } from '../../take-over/check-take-over.ts'
 import { checkComposeOnOtherHosts } from '../../take-over/other-hosts.ts'
+import { warnOfUntriedBackup } from '../guards/backup-warnings.ts'
 import { warnOfChangedVolumes } from '../guards/changed-volumes.ts'
 import { refuseSelectionConflicts } from '../guards/check-selection.ts'
 import { refuseDuplicateVolumes, refuseMissingVolumes } from '../guards/check-volumes.ts'
@@ -61,6 +62,7 @@ export const judgeDeploy = applyRules<ObservedUp>([
   passOnRefusalOfNode,
   warnOfUnmetStandby,
   warnOfFewMembers,
+  warnOfUntriedBackup,
   warnOfPlainPorts,
   warnOfExitedOneOffs,
   warnOfKeptOrphans,

@@ -1,6 +1,7 @@
 // From the converted services to the specs that the cluster stores. Pure.
 import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
-import { isJob } from '../../../spec/service/service-spec.ts'
+import { BACKUP_SERVICE } from '../../../spec/service/backup.ts'
+import { isJob, type ServiceSpec } from '../../../spec/service/service-spec.ts'
 import { withCapabilityConstraints } from '../../../spec/versions/capabilities.ts'
 import type { ServiceView } from '../../../views/service-view.ts'
 import { listOutdatedServices, type ObservedMounts } from '../../mounts/judge-mounts.ts'
@@ -17,12 +18,13 @@ export type SpecSources = {
   mounts: ObservedMounts
   /** The project's services. Only `--no-deps` and `rerunsJobs: false` need them. */
   deployed: readonly ServiceView[]
+  backupJob?: ServiceSpec | undefined
   /** Makes the version of a forced recreation a new one. */
   nonce: string
 }
 
 export const toStoredSpecs = (
-  { project, options, drafts, mounts, deployed, nonce }: SpecSources,
+  { project, options, drafts, mounts, deployed, backupJob, nonce }: SpecSources,
   mountPlans: readonly MountPlan[],
 ): Specs => {
   const outdated = listOutdatedServices(mounts)
@@ -39,6 +41,7 @@ export const toStoredSpecs = (
         return [name, withVariableNames(adjusted, findServiceSources(project, name))]
       }),
   )
+  if (backupJob) specs[BACKUP_SERVICE] = backupJob
   const ready = deployed.flatMap(({ name, state }) => (state === 'ready' ? name : []))
   return options.deps === false ? withoutIdleDependencies(specs, ready) : specs
 }

@@ -5,28 +5,24 @@ import { projectOfKey, toServiceKey } from '../../../lib/replica-key.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
 import { isPlainVolume } from '../../../runtime/volumes/copies/copy-volumes.ts'
-import { copyName } from '../../../spec/service/volume-copies.ts'
-import type { Omission } from '../../../spec/service/volume-sets.ts'
-import { listVolumes } from '../../../views/diagnosis/custody-notes.ts'
+import type {
+  Omission,
+  SetVolume,
+  VolumeSet,
+  VolumeSets,
+} from '../../../spec/service/volume-sets.ts'
 import type { OperationContext } from '../../context.ts'
 import type { HostAccess, VolumeCluster } from '../host-access.ts'
-import {
-  discardCopies,
-  leaseCopies,
-  newTransferId,
-  openSetHost,
-  readVolumeSets,
-} from './archive-host.ts'
+import { openSetHost, readVolumeSets } from './archive-host.ts'
 import {
   ARCHIVE_VERSION,
   type ArchivedSet,
   type ArchivedVolume,
+  type ArchiveManifest,
   isArchivedLabel,
 } from './manifest.ts'
 import { archivedFolder, joinArchive } from './set-archive.ts'
-import { readArchive } from './volume-tar.ts'
-
-type ExportSource = { access: HostAccess; volumes: string[] }
+import { type Snapshot, type SnapshotSource, takeSnapshot } from './take-snapshot.ts'
 
 /** `services` are keys of one project. */
 export async function* exportSets(
@@ -40,38 +36,21 @@ export async function* exportSets(
     throw new CommandError('not-found', `there is no volume to export in ${services.join(', ')}`, {
       hint: [{ text: 'to list the volumes', command: 'serfnode volume ls' }],
     })
-  const [id, ended] = [newTransferId(), new AbortController()]
-  const signal = AbortSignal.any([context.signal, ended.signal])
-  const snapshotOf = (name: string): string => copyName(name, 'export', id)
+  const snapshot = await takeSnapshot(sources, context)
   try {
-    const snapshots = [...sources].map(([host, { access, volumes }]) => {
-      context.err.line(
-        printable(`making a consistent copy of ${listVolumes({ volumes })} on ${access.name}`),
-      )
-      leaseCopies(access, id, signal)
-      const peers = [...sources.keys()].filter((other) => other !== host)
-      return access.connect(signal).post('/v1/volumes/snapshot-set', { id, volumes, peers })
-    })
-    await Promise.all(snapshots)
-    const [project, created] = [projectOfKey(services[0] ?? ''), new Date().toISOString()]
-    yield* joinArchive(
-      { version: ARCHIVE_VERSION, project, created, sets, omitted },
-      async function* (name) {
-        const subject = { volume: snapshotOf(name), prefix: archivedFolder(name) }
-        for (const { access, volumes } of sources.values())
-          if (volumes.includes(name)) yield* readArchive(access, subject, signal)
-      },
-    )
+    yield* archiveSets(snapshot, { project: projectOfKey(services[0] ?? ''), sets, omitted })
   } finally {
-    // First, because the other hosts may be holding their writers for one that has failed.
-    ended.abort()
-    await Promise.all(
-      [...sources.values()].map(({ access, volumes }) =>
-        discardCopies(access, volumes.map(snapshotOf)),
-      ),
-    )
+    await snapshot.discard()
   }
 }
+
+export const archiveSets = (
+  { created, read }: Snapshot,
+  { project, sets, omitted }: Pick<ArchiveManifest, 'project' | 'sets' | 'omitted'>,
+): AsyncGenerator<Buffer> =>
+  joinArchive({ version: ARCHIVE_VERSION, project, created, sets, omitted }, (name) =>
+    read(name, { prefix: archivedFolder(name) }),
+  )
 
 export const warnOfOmissions = (omitted: readonly Omission[], { err }: OperationContext): void => {
   for (const { service, what } of omitted)
@@ -94,34 +73,44 @@ const goneError = (name: string, host: string): CommandError =>
     hint: [{ text: 'see', command: 'serfnode ps' }],
   })
 
-/** Adds what only the engines know: the labels and the driver of each volume. */
 const inspectSets = async (cluster: VolumeCluster, services: readonly string[]) => {
   const all = await readVolumeSets(cluster)
   const selected = all.sets.filter((set) => set.services.some((key) => services.includes(key)))
   const concerned = [...services, ...selected.flatMap((set) => set.services)]
   assertNoneLost(cluster, concerned)
   const omitted = all.omitted.filter(({ service }) => concerned.includes(service))
-  const sources = new Map<string, ExportSource>()
+  const sources = new Map<string, SnapshotSource>()
   const sets: ArchivedSet[] = []
   for (const set of selected) {
     const source = sources.get(set.host) ?? {
       access: await openSetHost(cluster, set.host),
       volumes: [],
     }
-    const { docker, name: host } = source.access
-    const volumes: ArchivedVolume[] = []
-    for (const volume of set.volumes) {
-      const { name, service = '' } = volume
-      const found = await inspectVolumeIfExists(docker, name)
-      if (!found) throw goneError(name, host)
-      const labels = Object.entries(found.Labels).filter(([key]) => isArchivedLabel(key))
-      if (isPlainVolume(found)) volumes.push({ ...volume, labels: Object.fromEntries(labels) })
-      else omitted.push({ service, what: `the volume ${name}, which has a driver or driver_opts` })
-    }
-    if (volumes.length === 0) continue
-    source.volumes.push(...volumes.map(({ name }) => name))
+    const { archived, others } = await inspectSet(source.access, set, all.architectures)
+    for (const { name, service = '' } of others)
+      omitted.push({ service, what: `the volume ${name}, which has a driver or driver_opts` })
+    if (archived.volumes.length === 0) continue
+    source.volumes.push(...archived.volumes.map(({ name }) => name))
     sources.set(set.host, source)
-    sets.push({ ...set, host, arch: all.architectures[set.host] ?? '', volumes })
+    sets.push(archived)
   }
   return { sets, omitted, sources }
+}
+
+/** Adds what only the engine knows: the labels of each volume, and the `others`, which have a driver. */
+export const inspectSet = async (
+  { docker, name: host }: HostAccess,
+  set: VolumeSet,
+  architectures: VolumeSets['architectures'],
+): Promise<{ archived: ArchivedSet; others: SetVolume[] }> => {
+  const volumes: ArchivedVolume[] = []
+  const others: SetVolume[] = []
+  for (const volume of set.volumes) {
+    const found = await inspectVolumeIfExists(docker, volume.name)
+    if (!found) throw goneError(volume.name, host)
+    const labels = Object.entries(found.Labels).filter(([key]) => isArchivedLabel(key))
+    if (isPlainVolume(found)) volumes.push({ ...volume, labels: Object.fromEntries(labels) })
+    else others.push(volume)
+  }
+  return { archived: { ...set, host, arch: architectures[set.host] ?? '', volumes }, others }
 }

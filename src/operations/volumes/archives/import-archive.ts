@@ -24,6 +24,7 @@ import type { ImportOutcome, ImportTarget } from './import-target.ts'
 import type { ArchiveManifest } from './manifest.ts'
 import { placeSets } from './place-sets.ts'
 import { assertNamesVolume, placeVolume } from './place-volume.ts'
+import type { RestoreOptions } from './plan-restore.ts'
 import { archivedFolder, readManifest, splitArchive } from './set-archive.ts'
 import { damagedError, type TarReader } from './tar-reader.ts'
 import { writeArchive } from './volume-tar.ts'
@@ -41,13 +42,22 @@ export const importArchive = async (
   if (file === '-' && context.stdin.isTTY)
     throw new CommandError('usage', 'name a file, or pipe an archive into the command')
   if (options.as !== undefined) checkProjectName(options.as)
+  await importFrom(() => openArchive(file, context), options, consent, context)
+}
+
+export const importFrom = async (
+  open: () => Promise<TarReader>,
+  options: RestoreOptions,
+  consent: Consent,
+  context: StreamingContext,
+): Promise<void> => {
   const prefix = commandPrefix(context)
   const fail = (error: unknown): never => {
     throw new CommandError('failed', `import ${options.name}: ${describeError(error, prefix)}`, {
       hint: 'nothing was changed',
     })
   }
-  const reader = await openArchive(file, context).catch(fail)
+  const reader = await open().catch(fail)
   // As when the command before it in a pipe has failed.
   if ((await reader.peek(1).catch(fail)).length === 0) fail(damagedError('it is empty'))
   const manifest = await readManifest(reader).catch(fail)

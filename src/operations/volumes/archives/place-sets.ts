@@ -23,7 +23,7 @@ export const placeSets = async (
   context: OperationContext,
 ): Promise<ImportTarget[]> => {
   const { sets: existing, architectures } = await readVolumeSets(cluster)
-  const project = await findProjectQuietly({}, context)
+  const project = options.project ?? (await findProjectQuietly({}, context))
   const sets = planRestore(manifest, existing, { ...options, project })
   const { err } = context
   err.line(

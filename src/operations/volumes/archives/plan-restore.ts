@@ -25,12 +25,14 @@ export type RestoredSet = {
   constraints: readonly PlacementConstraint[]
 }
 
+export type RestoredProject = Pick<ComposeProject, 'name' | 'services' | 'volumes'>
+
 export type RestoreOptions = {
   name: string
   as?: string | undefined
   on?: string | undefined
   /** That of the current folder. */
-  project?: ComposeProject | undefined
+  project?: RestoredProject | undefined
 }
 
 /** Throws CommandError. */
@@ -129,7 +131,7 @@ const findCounterpart = (volume: SetVolume, sets: readonly VolumeSet[]): string 
 const assertNotForeign = (
   volume: SetVolume,
   existing: readonly VolumeSet[],
-  file: ComposeProject | undefined,
+  file: RestoredProject | undefined,
 ): void => {
   const other = findSet(existing, volume)
   if (!other || Object.values(file?.volumes ?? {}).some(({ name }) => name === volume.name)) return
@@ -138,7 +140,7 @@ const assertNotForeign = (
   })
 }
 
-const readConstraints = (file: ComposeProject, { services }: ArchivedSet): PlacementConstraint[] =>
+const readConstraints = (file: RestoredProject, { services }: ArchivedSet): PlacementConstraint[] =>
   services
     .flatMap((key) => file.services[splitServiceKey(key)[1]]?.deploy?.placement?.constraints ?? [])
     .flatMap((text) => parseConstraint(text) ?? [])

@@ -7,6 +7,7 @@ import type { DataVolume } from '../../../scheduler/custody/records.ts'
 import { hostName, volumeKey } from '../../../scheduler/state.ts'
 import { type ClusterView, isWorking } from '../../../scheduler/view.ts'
 import { describeLoss, isLost } from '../../../scheduler/volumes/lost-volumes.ts'
+import { isCopiedPath } from '../../../spec/service/copied-paths.ts'
 import { type Consistency, DEFAULT_CONSISTENCY } from '../../../spec/service/standby.ts'
 import type { CustodyContext } from '../custody-context.ts'
 import type { Obstacle } from '../refusals.ts'
@@ -40,7 +41,9 @@ export const findSnapshotObstacle = (
     .find(isLost)
   if (lost) return describeLoss(lost, state)
   const replaced = volumes.find(
-    (name) => findCurrentHost(view, name) !== self || findOpenHandover(state, name, self),
+    (name) =>
+      !isCopiedPath(name) &&
+      (findCurrentHost(view, name) !== self || findOpenHandover(state, name, self)),
   )
   if (replaced) return `${replaced} is being moved or replaced; try again`
   const silent = peers.find((id) => !isWorking(view, id))

@@ -12,6 +12,7 @@ import { embedScript } from '../../../lib/embed-script.ts'
 import { SerfnodeError } from '../../../lib/errors.ts'
 import type { NextStep } from '../../../lib/steps.ts'
 import { deadlineSignal, pause } from '../../../lib/time.ts'
+import { mountsEntry } from '../../../spec/service/copied-paths.ts'
 import { copyName } from '../../../spec/service/volume-copies.ts'
 import { runAttachedHelper } from '../../attached-helper.ts'
 import { LABEL } from '../../labels.ts'
@@ -77,11 +78,12 @@ export const listVolumeUsers = async (
 ): Promise<ContainerSummary[]> =>
   (await docker.listContainers({ all: true })).filter(
     ({ Mounts, Labels }) =>
-      !Labels[LABEL.helper] && Mounts.some(({ Name = '' }) => volumes.includes(Name)),
+      !Labels[LABEL.helper] &&
+      Mounts.some((mount) => volumes.some((entry) => mountsEntry(mount, entry))),
   )
 
 export const mayWrite = ({ Mounts }: ContainerSummary, volumes: readonly string[]): boolean =>
-  Mounts.some(({ Name = '', RW }) => RW && volumes.includes(Name))
+  Mounts.some((mount) => mount.RW && volumes.some((entry) => mountsEntry(mount, entry)))
 
 export const listWriters = async (
   docker: Docker,

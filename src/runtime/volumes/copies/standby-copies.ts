@@ -4,6 +4,7 @@ import { inspectVolumeIfExists } from '../../../drivers/docker/inspect.ts'
 import { embedScript } from '../../../lib/embed-script.ts'
 import { isRetryable } from '../../../lib/errors.ts'
 import { deadlineSignal } from '../../../lib/time.ts'
+import { isCopiedPath, toCopiedName } from '../../../spec/service/copied-paths.ts'
 import { copyName } from '../../../spec/service/volume-copies.ts'
 import {
   createCopyVolume,
@@ -47,8 +48,9 @@ const createCopies = (
 ) =>
   Promise.all(
     volumes.map(async (name) => {
-      const { Labels } = await requirePlainVolume(local, name)
-      return (await createCopyVolume(engine.docker, copyName(name, role, id), Labels)).Name
+      const labels = isCopiedPath(name) ? {} : (await requirePlainVolume(local, name)).Labels
+      const copy = copyName(toCopiedName(name), role, id)
+      return (await createCopyVolume(engine.docker, copy, labels)).Name
     }),
   )
 

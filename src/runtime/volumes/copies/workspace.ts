@@ -7,6 +7,12 @@ import { MUST_EXIST } from '../../../drivers/docker/api/volumes.ts'
 import type { HostConfig, MountSpec } from '../../../drivers/docker/container-types.ts'
 import { isPodman } from '../../../drivers/docker/engine-features.ts'
 import { describeError } from '../../../lib/errors.ts'
+import {
+  COPIED_FILE_NAME,
+  isCopiedFile,
+  isCopiedPath,
+  toCopiedName,
+} from '../../../spec/service/copied-paths.ts'
 import { formatSize } from '../../../spec/units.ts'
 import { HelperError, readStdout, startAttachedHelper } from '../../attached-helper.ts'
 import { VolumeCopyError, type VolumeEngine } from './copy-volumes.ts'
@@ -26,7 +32,14 @@ export type MountedVolumes = {
 
 export const FOLDER_PATH = '/folder'
 
-export const volumePath = (volume: string): string => `/volumes/${volume}`
+export const volumePath = (volume: string): string => `/volumes/${toCopiedName(volume)}`
+
+const toPathMount = (path: string, isReadOnly: boolean): MountSpec => ({
+  Type: 'bind',
+  Source: path,
+  Target: isCopiedFile(path) ? `${volumePath(path)}/${COPIED_FILE_NAME}` : volumePath(path),
+  ReadOnly: isReadOnly,
+})
 
 /**
  * With the capabilities to keep owners, modes, devices and attributes. `trusted.*` needs SYS_ADMIN.
@@ -40,16 +53,19 @@ export const toVolumeAccess = (
   Tmpfs: { '/tmp': 'size=256m' },
   Mounts: [
     ...[...read, ...write].map(
-      (name): MountSpec => ({
-        Type: 'volume',
-        Source: name,
-        Target: volumePath(name),
-        ReadOnly: read.includes(name),
-        VolumeOptions: {
-          NoCopy: true,
-          ...(mustExist && read.includes(name) && { DriverConfig: MUST_EXIST }),
-        },
-      }),
+      (name): MountSpec =>
+        isCopiedPath(name)
+          ? toPathMount(name, read.includes(name))
+          : {
+              Type: 'volume',
+              Source: name,
+              Target: volumePath(name),
+              ReadOnly: read.includes(name),
+              VolumeOptions: {
+                NoCopy: true,
+                ...(mustExist && read.includes(name) && { DriverConfig: MUST_EXIST }),
+              },
+            },
     ),
     ...(folder
       ? [{ Type: 'bind', Source: folder, Target: FOLDER_PATH, ReadOnly: true } as const]

@@ -18,6 +18,7 @@ import type {
   ProjectExtension,
   ServiceExtension,
 } from '../model-parts.ts'
+import { projectBackup, serviceBackup } from './backup.ts'
 import type { ParseContext } from './context.ts'
 import { acmeDns, ingress } from './ingress.ts'
 import { members, primary } from './members.ts'
@@ -42,16 +43,20 @@ const commonFields = {
 }
 
 export const serviceExtension = (context: ParseContext): ValueParser<ServiceExtension> =>
-  struct<ServiceExtension>({
-    ...commonFields,
-    api: boolean,
-    templates: listOf(template(context)),
-    schedule,
-    autoscale,
-    ingress: ingress(context),
-    members,
-    primary,
-  })
+  struct<ServiceExtension>(
+    {
+      ...commonFields,
+      api: boolean,
+      templates: listOf(template(context)),
+      schedule,
+      autoscale,
+      ingress: ingress(context),
+      members,
+      primary,
+      backup: serviceBackup,
+    },
+    { keepsEmpty: ['backup'] },
+  )
 
 export const projectExtension = (context: ParseContext): ValueParser<ProjectExtension> =>
   struct<ProjectExtension>({
@@ -60,6 +65,7 @@ export const projectExtension = (context: ParseContext): ValueParser<ProjectExte
     subnet_pool: subnetPool,
     handlers: handlers(context),
     alerts,
+    backup: projectBackup(context),
     acme_dns: acmeDns(context),
   })
 

@@ -65,11 +65,11 @@ export const ingress = (context: ParseContext): ValueParser<ComposeRoute[]> => {
   }
 }
 
-const ENVIRONMENT_EXPECTED =
-  'expected a map of up to 50 variables, such as { CF_DNS_API_TOKEN: VALUE }'
-
 /** Its messages quote nothing, because the values are secrets. */
-const environment = ({ lookup }: ParseContext): ValueParser<Record<string, string>> => ({
+export const secretEnvironment = (
+  { lookup }: ParseContext,
+  example: string,
+): ValueParser<Record<string, string>> => ({
   ...variables,
   read: (value) => {
     const problems: unknown[] = []
@@ -79,7 +79,9 @@ const environment = ({ lookup }: ParseContext): ValueParser<Record<string, strin
       entries.map(([key, text]) => [key, text ?? lookup(key) ?? '']),
     )
     const isValid = problems.length === 0 && v.is(DnsEnvironmentSchema, values)
-    return isValid ? values : report(value, ENVIRONMENT_EXPECTED)
+    return isValid
+      ? values
+      : report(value, `expected a map of up to 50 variables, such as { ${example}: VALUE }`)
   },
 })
 
@@ -93,7 +95,7 @@ export const acmeDns = (context: ParseContext): ValueParser<ComposeAcmeDns> =>
   struct<ComposeAcmeDns>(
     {
       provider: matching("lego's code of a DNS provider, such as cloudflare", DNS_PROVIDER_PATTERN),
-      environment: environment(context),
+      environment: secretEnvironment(context, 'CF_DNS_API_TOKEN'),
       image: unlessBlank(matching('the name of an image', DNS_IMAGE_PATTERN)),
       resolvers: setOf(resolver),
     },

@@ -27,7 +27,7 @@ export const durationBetween = (min: string, max: string): ValueParser<string> =
   schema: { ...duration.schema, $comment: `duration, \`${min}\` to \`${max}\`` },
 })
 
-const cron = scalar({
+export const cron = scalar({
   expected: 'a cron expression such as "30 2 * * *"',
   parse: (text) => {
     const fields = text.trim().split(/\s+/)
@@ -43,7 +43,7 @@ const cron = scalar({
   },
 })
 
-const timezone = scalar({
+export const timezone = scalar({
   expected: 'a time zone such as Europe/Berlin',
   parse: (name) => (isTimeZone(name) ? name : undefined),
 })

@@ -1,6 +1,95 @@
 import type { SettingDocs } from '../key-doc.ts'
 
 export const DATA_DOCS: SettingDocs = {
+  backup: {
+    purpose: 'store encrypted backups outside the cluster',
+    meaning:
+      "At the top level, it has a scheduled job store the project's volumes and writable folders with restic. In a service, it gives `dump` and `restore` in place of that service's files, and `backup: false` leaves the service out.",
+    type: 'map; in a service also `false`',
+    example: `
+x-serfnode:
+  backup:
+    to: s3:https://s3.example.com/bucket/shop
+    environment:
+      RESTIC_PASSWORD: \${BACKUP_PASSWORD:?}
+      AWS_ACCESS_KEY_ID: \${S3_KEY:?}
+      AWS_SECRET_ACCESS_KEY: \${S3_SECRET:?}
+services:
+  db:
+    image: postgres:17
+    x-serfnode:
+      backup:
+        dump: pg_dump -U postgres --format=custom --compress=0
+        restore: pg_restore -U postgres --clean --if-exists --single-transaction -d postgres`,
+    keys: {
+      to: {
+        type: 'string',
+        meaning:
+          "Top level. restic's repository, which begins with `s3:`, `b2:`, `azure:`, `gs:`, `swift:`, `sftp:`, `rest:` or `rclone:`. The first backup creates it. An empty value sets up no backups.",
+      },
+      environment: {
+        type: 'map, or a list of `NAME=value`',
+        meaning: "restic's variables, up to 50: `RESTIC_PASSWORD`, and the key of the storage.",
+      },
+      cron: {
+        type: 'string',
+        default: '`30 3 * * *`',
+        meaning: 'When a backup is taken, as in `schedule`.',
+      },
+      timezone: { type: 'string', default: '`UTC`', meaning: 'The time zone of `cron`.' },
+      keep: {
+        type: 'map, or `all`',
+        default: '`{ last: 3, daily: 14, monthly: 12 }`',
+        meaning: 'Which backups stay. With `all`, none is ever removed.',
+      },
+      'keep.last': { meaning: 'The newest backups.' },
+      ...Object.fromEntries(
+        Object.entries({
+          hourly: 'hours',
+          daily: 'days',
+          weekly: 'weeks',
+          monthly: 'months',
+          yearly: 'years',
+        }).map(([rule, periods]) => [
+          `keep.${rule}`,
+          { meaning: `The last backup of so many ${periods}.` },
+        ]),
+      ),
+      exclude: {
+        type: 'list',
+        meaning:
+          'Volumes and mounted paths that are left out, as the Compose file names them: `[cache, ./logs]`.',
+      },
+      rehearse: {
+        default: '`720h`',
+        meaning: 'How often a new backup is read back whole and checked.',
+      },
+      timeout: {
+        default: '`12h`',
+        meaning: 'How long a backup, or a step of a restore, may take.',
+      },
+      secrets: {
+        type: 'list',
+        meaning:
+          'Top-level secrets that restic finds in `/run/secrets`, such as an ssh key. They must be text.',
+      },
+      options: {
+        type: 'list',
+        meaning: 'Further flags for each call of restic, such as `--limit-upload=5000`.',
+      },
+      dump: {
+        type: 'string for `sh -ec`, or a list of words',
+        meaning:
+          "In a service. Prints the service's data. It runs in the primary, or else in the first ready replica.",
+      },
+      restore: {
+        type: 'string for `sh -ec`, or a list of words',
+        meaning: "In a service. Replaces the service's data with the dump on its standard input.",
+      },
+    },
+    guide: ['Back up and restore', 'data/backups.md'],
+    rules: 'backups.md',
+  },
   members: {
     purpose: 'run a service that replicates its own data',
     meaning:

@@ -1,0 +1,117 @@
+import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
+import { requireHost } from '../../../connect/nodes/find-host.ts'
+import { CommandError } from '../../../lib/command-error.ts'
+import { toServiceKey } from '../../../lib/replica-key.ts'
+import { type Backup, sizeOf } from '../../../operations/backup/backup-catalog.ts'
+import { openWorker, requireBackupSettings } from '../../../operations/backup/open-worker.ts'
+import {
+  type BackupRestoreRequest,
+  restoreBackup,
+} from '../../../operations/backup/restore-backup.ts'
+import {
+  type ProjectOptions,
+  requireProject,
+  resolveProject,
+} from '../../../operations/project/find-project.ts'
+import { askUnless } from '../../../operations/streams/confirm.ts'
+import { BACKUP_SERVICE } from '../../../spec/service/backup.ts'
+import { formatSize } from '../../../spec/units.ts'
+import { formatUtc } from '../../../views/text/format.ts'
+import { argument, defineCommand, jsonOption, option } from '../../command.ts'
+import { projectOptions } from '../../options/project.ts'
+import { type Column, renderTable } from '../../output/table.ts'
+import { runJobNow } from './jobs.ts'
+
+const describeKind = ({ kind, lacks, rehearsed }: Backup): string =>
+  [
+    kind === 'undo' && 'what a restore has replaced',
+    lacks.length > 0 && `lacks data of ${lacks.join(', ')}`,
+    rehearsed && 'was read back whole',
+  ]
+    .filter(Boolean)
+    .join('; ')
+
+const COLUMNS: Column<Backup>[] = [
+  { title: 'BACKUP', value: ({ id }) => id, rank: 0, overflow: 'never' },
+  { title: 'TAKEN', value: ({ time }) => formatUtc(time), rank: 0, overflow: 'never' },
+  { title: 'KIND', value: ({ kind }) => kind, rank: 1, overflow: 'never' },
+  { title: 'SIZE', value: (backup) => formatSize(sizeOf(backup)), rank: 1, overflow: 'never' },
+  { title: 'SERIES', value: ({ series }) => series, rank: 2, overflow: 'never' },
+  { title: 'NOTE', value: describeKind, rank: 3, overflow: 'below', optional: true },
+]
+
+export const backupLs = defineCommand<ProjectOptions & { json?: boolean }>({
+  summary: "list the project's off-site backups",
+  description:
+    'Reads the repository that x-serfnode.backup names, so it also works on a new cluster. The oldest comes first, and times are in UTC. See docs/data/backups.md.',
+  arguments: [],
+  options: [...projectOptions(), jsonOption()],
+  examples: [['serfnode backup ls', 'the same as: serfnode backup']],
+  runsIn: 'anywhere',
+  run: async ({ json, ...options }, context) => {
+    const { out, err } = context
+    const project = await requireProject(options, context, 'backup ls')
+    const worker = await openWorker(
+      await requireBackupSettings(project),
+      await requireHost(context),
+      context,
+    )
+    const backups = await worker('list', {})
+    if (json) out.line(JSON.stringify(backups, null, 2))
+    else if (backups.length > 0) out.write(renderTable(COLUMNS, backups, out))
+    else
+      err.line(`${project.name} has no backup; take one with: ${commandPrefix(context)} backup now`)
+    return 0
+  },
+})
+
+export const backupNow = defineCommand<ProjectOptions & { detach?: boolean }>({
+  summary: 'take an off-site backup now',
+  description:
+    'Runs the job that up has deployed, with the settings of that up, and waits for it. It fails unless the backup is complete. The backup goes on if you close the command.',
+  arguments: [],
+  options: [option('-d, --detach', 'do not wait for it'), ...projectOptions()],
+  examples: [['serfnode backup now', 'before a risky update']],
+  runsIn: 'anywhere',
+  run: async ({ detach, ...options }, context) => {
+    const { name } = await resolveProject(options, context, 'backup now')
+    const host = await requireHost(context)
+    const { jobs = [] } = await host.hosts()
+    if (!jobs.some(({ project, service }) => project === name && service === BACKUP_SERVICE))
+      throw new CommandError('not-found', `${name} is not deployed with backups`, {
+        hint: [
+          {
+            text: 'set x-serfnode.backup as docs/data/backups.md shows, and run',
+            command: 'serfnode up',
+          },
+        ],
+      })
+    return runJobNow(host, toServiceKey(name, BACKUP_SERVICE), detach, context)
+  },
+})
+
+export const backupRestore = defineCommand<
+  ProjectOptions & BackupRestoreRequest & { yes?: boolean }
+>({
+  summary: 'restore a project or a service from an off-site backup',
+  description:
+    "Stops the services that write, saves their present data as another backup, restores, and starts them again. On a new cluster it needs only the project's folder, and comes before the first up. See docs/data/backups.md.",
+  arguments: [argument('[service]', 'default: the whole project')],
+  options: [
+    option('--from <backup>', 'an id from serfnode backup ls; default: the newest'),
+    option('--discard-current', 'do not save the present data first'),
+    option('-y, --yes', 'do not ask before replacing data'),
+    ...projectOptions(),
+  ],
+  examples: [
+    ['serfnode backup restore', 'all data of the project, as of its newest backup'],
+    ['serfnode backup restore db --from 3f9a1c2e', 'one service, from an earlier backup'],
+  ],
+  runsIn: 'anywhere',
+  run: async ({ yes, service, from, discardCurrent = false, ...options }, context) => {
+    const project = await requireProject(options, context, 'backup restore')
+    const consent = askUnless(yes, `${commandPrefix(context)} ${context.argv.join(' ')}`, context)
+    await restoreBackup(project, { service, from, discardCurrent }, consent, context)
+    return 0
+  },
+})

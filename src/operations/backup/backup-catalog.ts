@@ -1,0 +1,148 @@
+// How backups are laid out in a repository. A backup is a snapshot of restic for each part, and one
+// for its index. The index is stored last, so a backup that was interrupted is never listed.
+// docs/reference/backups.md has the format.
+import * as v from 'valibot'
+import { CommandError } from '../../lib/command-error.ts'
+import type { InferReadonly } from '../../lib/described-schemas.ts'
+import { CountSchema, StringListSchema } from '../../lib/json-schemas.ts'
+
+export const INDEX_FILE = 'index.json'
+/** It notes that its backup has been read back. */
+export const REHEARSAL_FILE = 'rehearsed'
+
+const SnapshotIdSchema = v.pipe(v.string(), v.regex(/^[0-9a-f]{8,64}$/))
+
+const stored = {
+  file: v.string(),
+  snapshot: SnapshotIdSchema,
+  bytes: CountSchema,
+  /** Whose data it is. */
+  services: StringListSchema,
+}
+
+const PartSchema = v.variant('type', [
+  v.object({ type: v.literal('dump'), ...stored }),
+  v.object({
+    type: v.literal('volumes'),
+    ...stored,
+    sets: v.array(v.object({ services: StringListSchema, volumes: StringListSchema })),
+  }),
+  v.object({
+    type: v.literal('path'),
+    ...stored,
+    /** As the Compose file has it. */
+    path: v.string(),
+    host: v.string(),
+    is_file: v.boolean(),
+  }),
+])
+
+const GapSchema = v.object({ services: StringListSchema, what: v.string(), reason: v.string() })
+
+export const IndexSchema = v.object({
+  version: v.literal(1),
+  parts: v.array(PartSchema),
+  missing: v.array(GapSchema),
+})
+
+export type BackupPart = InferReadonly<typeof PartSchema>
+
+/** Data that a backup should have, and does not. */
+export type BackupGap = InferReadonly<typeof GapSchema>
+
+export type BackupIndex = InferReadonly<typeof IndexSchema>
+
+/** Throws CommandError. */
+export const parseIndex = (text: string): BackupIndex => {
+  const result = v.safeParse(v.pipe(v.string(), v.parseJson(), IndexSchema), text)
+  if (result.success) return result.output
+  throw new CommandError(
+    'failed',
+    'the index of the backup is damaged, or of a newer version of Serfnode',
+  )
+}
+
+/** `undo`: what a restore has replaced. */
+const KindSchema = v.picklist(['complete', 'partial', 'undo'])
+
+export const BackupSchema = v.object({
+  id: v.string(),
+  time: v.string(),
+  kind: KindSchema,
+  series: v.string(),
+  /** The size of each part, by its file. */
+  files: v.record(v.string(), CountSchema),
+  /** The services of which it lacks data. */
+  lacks: StringListSchema,
+  /** When it was read back. */
+  rehearsed: v.optional(v.string()),
+  /** The snapshot of its index. */
+  snapshot: SnapshotIdSchema,
+})
+
+export type Backup = InferReadonly<typeof BackupSchema>
+
+export const sizeOf = ({ files }: Backup): number =>
+  Object.values(files).reduce((sum, bytes) => sum + bytes, 0)
+
+/** An entry of `restic snapshots --json`. */
+export const ResticSnapshotSchema = v.object({
+  id: SnapshotIdSchema,
+  time: v.pipe(
+    v.string(),
+    v.check((time) => Number.isFinite(Date.parse(time))),
+  ),
+  paths: v.nullish(StringListSchema, []),
+  tags: v.nullish(StringListSchema, []),
+  summary: v.nullish(v.object({ total_bytes_processed: CountSchema })),
+})
+
+export type ResticSnapshot = InferReadonly<typeof ResticSnapshotSchema>
+
+export type BackupIdentity = { project: string; series: string; id: string }
+
+export const toTags = ({ project, series, id }: BackupIdentity): string[] => [
+  `project=${project}`,
+  `series=${series}`,
+  `backup=${id}`,
+]
+
+const readTags = ({ tags }: ResticSnapshot, key: string): string[] =>
+  tags.flatMap((tag) => (tag.startsWith(`${key}=`) ? tag.slice(key.length + 1) : []))
+
+export const readTag = (snapshot: ResticSnapshot, key: string): string | undefined =>
+  readTags(snapshot, key)[0]
+
+export const fileOf = ({ paths }: ResticSnapshot): string => paths[0]?.slice(1) ?? ''
+
+const toIso = ({ time }: ResticSnapshot): string => new Date(time).toISOString()
+
+/** Oldest first. */
+export const listBackups = (snapshots: readonly ResticSnapshot[]): Backup[] =>
+  snapshots
+    .flatMap((index): Backup | [] => {
+      const [id, series, kind] = ['backup', 'series', 'kind'].map((key) => readTag(index, key))
+      if (!id || !series || !v.is(KindSchema, kind)) return []
+      const others = snapshots.filter((each) => each !== index && readTag(each, 'backup') === id)
+      const rehearsal = others.findLast((each) => fileOf(each) === REHEARSAL_FILE)
+      const files = others
+        .filter((each) => fileOf(each) !== REHEARSAL_FILE)
+        .map((each) => [fileOf(each), each.summary?.total_bytes_processed ?? 0])
+      return {
+        id,
+        time: toIso(index),
+        kind,
+        series,
+        files: Object.fromEntries(files),
+        lacks: readTags(index, 'lacks'),
+        ...(rehearsal && { rehearsed: toIso(rehearsal) }),
+        snapshot: index.id,
+      }
+    })
+    .sort((a, b) => Date.parse(a.time) - Date.parse(b.time))
+
+/** `shop_data of db (h2 is unreachable)`. */
+export const describeGaps = (gaps: readonly BackupGap[]): string =>
+  gaps
+    .map(({ services, what, reason }) => `${what} of ${services.join(', ')} (${reason})`)
+    .join('; ')

@@ -1,0 +1,71 @@
+// Reads `x-serfnode.backup` of a project, and supplies its defaults.
+import { type LoadedProject, variablesFor } from '../../spec/compose/load/open-project.ts'
+import { type Finding, findIf } from '../../spec/compose/parse/context.ts'
+import type { ComposeBackup } from '../../spec/compose/policy-model.ts'
+import { toRelativePath } from '../../spec/compose/project-paths.ts'
+import { toMilliseconds } from '../../spec/compose/units.ts'
+import { BACKUP_SERVICE, type BackupSettings } from '../../spec/service/backup.ts'
+import { readSecretText } from '../project/service-files.ts'
+import { throwIfAny } from '../up/checks.ts'
+
+const DEFAULT_KEEP = { last: 3, daily: 14, monthly: 12 }
+
+/** Undefined if the project has no backups. Throws ConfigError. */
+export const readBackupSettings = async (
+  project: LoadedProject,
+): Promise<BackupSettings | undefined> => {
+  const backup = project['x-serfnode']?.backup
+  if (!backup?.to) return undefined
+  throwIfAny(project, findMistakes(project, backup))
+  const { to, environment = {}, secrets = [], options = [], exclude = [] } = backup
+  const { keep = DEFAULT_KEEP, rehearse = '720h', timeout = '12h' } = backup
+  const readSecret = async (name: string): Promise<[string, string]> => [
+    name,
+    await readSecretText(project, name, (label) => variablesFor(project, label)),
+  ]
+  const services = Object.entries({ ...project.source.inactiveServices, ...project.services }).map(
+    ([name, service]) => [name, service['x-serfnode']?.backup] as const,
+  )
+  return {
+    project: project.name,
+    repository: to,
+    environment,
+    secrets: Object.fromEntries(await Promise.all(secrets.map(readSecret))),
+    options,
+    keep,
+    rehearse: toMilliseconds(rehearse),
+    timeout: toMilliseconds(timeout),
+    commands: Object.fromEntries(
+      services.flatMap(([name, own]) => (typeof own === 'object' ? [[name, own]] : [])),
+    ),
+    skipped: services.flatMap(([name, own]) => (own === false ? name : [])),
+    exclude: exclude.map((entry) =>
+      entry.startsWith('.')
+        ? toRelativePath('/project', `/project/${entry}`)
+        : (project.volumes?.[entry]?.name ?? entry.replace(/(.)\/+$/, '$1')),
+    ),
+  }
+}
+
+const findMistakes = (
+  project: LoadedProject,
+  { environment = {}, secrets = [] }: ComposeBackup,
+): Finding[] => [
+  ...findIf(
+    !environment['RESTIC_PASSWORD'] && !environment['RESTIC_PASSWORD_FILE'],
+    ['x-serfnode', 'backup', 'environment'],
+    'expected a value for RESTIC_PASSWORD, which encrypts the backups; is its variable set?',
+  ),
+  ...secrets.flatMap((name) =>
+    findIf(
+      !project.secrets?.[name],
+      ['x-serfnode', 'backup', 'secrets'],
+      `${name} is not defined in the top-level secrets`,
+    ),
+  ),
+  ...findIf(
+    Object.hasOwn(project.services, BACKUP_SERVICE),
+    ['services', BACKUP_SERVICE],
+    'x-serfnode.backup needs this name for its job; rename the service',
+  ),
+]

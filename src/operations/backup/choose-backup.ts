@@ -1,0 +1,52 @@
+// Which backup a restore takes. Where the newest may not be the right one, the user has to choose. Pure.
+import { CommandError } from '../../lib/command-error.ts'
+import { formatSize } from '../../spec/units.ts'
+import { formatUtc } from '../../views/text/format.ts'
+import { type Backup, sizeOf } from './backup-catalog.ts'
+
+export type RestoreScope = { service?: string | undefined; from?: string | undefined }
+
+const LIST_HINT = [{ text: 'to list the backups', command: 'serfnode backup ls' }]
+
+export const describeBackup = (backup: Backup): string =>
+  `backup ${backup.id} of ${formatUtc(backup.time)}, ${formatSize(sizeOf(backup))}`
+
+/** `backups` has the oldest first. Throws CommandError. */
+export const chooseBackup = (
+  backups: readonly Backup[],
+  { service, from }: RestoreScope,
+): Backup => {
+  if (from !== undefined) {
+    const named = backups.find(({ id }) => id === from)
+    if (named) return named
+    throw new CommandError('not-found', `the project has no backup ${from}`, { hint: LIST_HINT })
+  }
+  const regular = backups.filter(
+    ({ kind, lacks }) => kind !== 'undo' && !lacks.includes(service ?? ''),
+  )
+  const newest = regular.at(-1)
+  if (!newest)
+    throw new CommandError('not-found', `there is no backup of ${service ?? 'the project'}`, {
+      hint: LIST_HINT,
+    })
+  const refuse = (reason: string, choices: readonly Backup[]): never => {
+    const hint = choices.map((backup) => [
+      {
+        text: `${describeBackup(backup)}${backup.lacks.length > 0 ? `, without ${backup.lacks.join(', ')}` : ''}`,
+        command: ['serfnode backup restore', service, '--from', backup.id]
+          .filter(Boolean)
+          .join(' '),
+      },
+    ])
+    throw new CommandError('conflict', `${reason}; choose one`, { hint })
+  }
+  const newestOfSeries = [...new Map(regular.map((backup) => [backup.series, backup])).values()]
+  if (newestOfSeries.length > 1)
+    return refuse(
+      'several deployments have taken backups, and a new one may have been empty',
+      newestOfSeries,
+    )
+  if (service !== undefined || newest.kind === 'complete') return newest
+  const complete = regular.findLast(({ kind }) => kind === 'complete')
+  return refuse('the newest backup is partial', [...(complete ? [complete] : []), newest])
+}

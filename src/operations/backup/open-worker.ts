@@ -1,0 +1,84 @@
+// Runs the worker in a helper container of a host, so that no data passes through the command's machine.
+import { createInterface } from 'node:readline'
+import { Readable } from 'node:stream'
+import * as v from 'valibot'
+import type { HostClient } from '../../connect/api/host-client.ts'
+import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
+import { CommandError } from '../../lib/command-error.ts'
+import { printable, printableLines } from '../../lib/terminal/printable.ts'
+import { createProgress } from '../../lib/terminal/progress.ts'
+import { startAttachedHelper } from '../../runtime/attached-helper.ts'
+import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
+import type { BackupSettings } from '../../spec/service/backup.ts'
+import type { OperationContext } from '../context.ts'
+import { DEFAULT_DOCKER_SOCKET } from '../run-node/host-path.ts'
+import { ensureBackupImage } from './backup-image.ts'
+import { readBackupSettings } from './backup-settings.ts'
+import { inspectWorkerHost, SECRETS_FOLDER, WORKER_COMMAND } from './worker-container.ts'
+import {
+  WORKER_RESULTS,
+  type WorkerAction,
+  WorkerLineSchema,
+  type WorkerMessage,
+  type WorkerRequests,
+  type WorkerResult,
+} from './worker-protocol.ts'
+
+export type BackupWorker = <Action extends WorkerAction>(
+  action: Action,
+  request: WorkerRequests[Action],
+) => Promise<WorkerResult<Action>>
+
+export const requireBackupSettings = async (project: LoadedProject): Promise<BackupSettings> => {
+  const settings = await readBackupSettings(project)
+  if (settings) return settings
+  throw new CommandError(
+    'usage',
+    `${project.name} has no x-serfnode.backup, or its "to" is empty`,
+    {
+      hint: 'docs/data/backups.md shows how to set it',
+    },
+  )
+}
+
+export const openWorker = async (
+  settings: BackupSettings,
+  host: HostClient,
+  context: OperationContext,
+): Promise<BackupWorker> => {
+  const { err, signal } = context
+  const { socket, ...engine } = await inspectWorkerHost(host)
+  const { name: image } = await ensureBackupImage(
+    { ...engine, repository: settings.repository },
+    createProgress(err),
+    signal,
+  )
+  const spec = {
+    purpose: 'backup',
+    image,
+    command: WORKER_COMMAND,
+    host: {
+      NetworkMode: 'bridge',
+      Binds: [`${socket}:${DEFAULT_DOCKER_SOCKET}`],
+      Tmpfs: { [SECRETS_FOLDER]: 'mode=700' },
+    },
+  }
+  return async (action, request) => {
+    const helper = await startAttachedHelper(host.docker, spec, signal)
+    try {
+      const message: WorkerMessage = { action, request, settings, prefix: commandPrefix(context) }
+      helper.input.write(`${JSON.stringify(message)}\n`)
+      for await (const text of createInterface({ input: Readable.from(helper.output) })) {
+        const line = v.parse(WorkerLineSchema, JSON.parse(text))
+        if (line.type === 'result') return v.parse(WORKER_RESULTS[action], line.result)
+        if (line.type === 'error') throw new CommandError('failed', line.text, { hint: line.hint })
+        err.write(printableLines(line.text))
+      }
+      throw new CommandError('failed', printable(`${image} has ended without an answer`))
+    } finally {
+      // At the end of its input it ends restic, which then removes its lock.
+      if (signal.aborted) helper.detach()
+      else await helper.close()
+    }
+  }
+}

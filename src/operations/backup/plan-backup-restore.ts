@@ -1,0 +1,104 @@
+// What a restore replaces, and which services must not run meanwhile. Pure.
+import { CommandError } from '../../lib/command-error.ts'
+import type { BackupSettings } from '../../spec/service/backup.ts'
+import { shortVolumeName } from '../../views/diagnosis/custody-notes.ts'
+import type { PlacementView } from '../../views/placement-view.ts'
+import type { ServiceView } from '../../views/service-view.ts'
+import { dependsOn } from '../lifecycle/service-graph.ts'
+import type { BackupIndex, BackupPart } from './backup-catalog.ts'
+import type { PathRestore } from './worker-protocol.ts'
+import { listWritablePaths } from './writable-paths.ts'
+
+type PathPart = BackupPart & { type: 'path' }
+
+export type BackupRestorePlan = {
+  volumes: BackupPart | undefined
+  paths: PathPart[]
+  dumps: BackupPart[]
+  /** Whose data is replaced. */
+  services: string[]
+  /** The services that are stopped meanwhile. */
+  stopped: string[]
+  /** What is replaced, for the user. */
+  items: string[]
+}
+
+/** `deployed` are the project's services. Throws CommandError. */
+export const planBackupRestore = (
+  { parts }: BackupIndex,
+  service: string | undefined,
+  { project, commands }: Pick<BackupSettings, 'project' | 'commands'>,
+  deployed: readonly Pick<ServiceView, 'project' | 'name' | 'needs'>[],
+): BackupRestorePlan => {
+  const isWanted = ({ services }: { services: readonly string[] }): boolean =>
+    service === undefined || services.includes(service)
+  const wanted = parts.filter(isWanted)
+  if (wanted.length === 0)
+    throw new CommandError('not-found', `the backup has no data of ${service}`, {
+      hint: `it has data of ${unique(parts.flatMap(({ services }) => services)).join(', ')}`,
+    })
+  const volumes = wanted.find((part) => part.type === 'volumes')
+  const sets = volumes?.sets.filter(isWanted) ?? []
+  const paths = wanted.filter((part) => part.type === 'path')
+  const dumps = wanted.filter((part) => part.type === 'dump')
+  const dumped = dumps.flatMap(({ services }) => services)
+  const unable = dumped.find((name) => !Object.hasOwn(commands, name))
+  if (unable)
+    throw new CommandError(
+      'conflict',
+      `the backup has a dump of ${unable}, and the Compose file no command to restore it`,
+      {
+        hint: `give ${unable} x-serfnode.backup with dump and restore`,
+      },
+    )
+  const withFiles = unique([...sets, ...paths].flatMap(({ services }) => services))
+  const databases = Object.keys(commands)
+  const isNeeded = (name: string): boolean =>
+    databases.some((each) =>
+      dependsOn({ project, service: each }, { project, service: name }, deployed),
+    )
+  // Any service may write to a database, with or without `depends_on`.
+  const stopsAll = service === undefined || dumps.length > 0
+  return {
+    volumes,
+    paths,
+    dumps,
+    services: unique([...withFiles, ...dumped]),
+    stopped: deployed
+      .map(({ name }) => name)
+      .filter((name) => !databases.includes(name))
+      .filter((name) => withFiles.includes(name) || (stopsAll && !isNeeded(name))),
+    items: unique([
+      ...sets.flatMap((set) => set.volumes.map(shortVolumeName)),
+      ...paths.map(({ path }) => path),
+      ...dumped.map((name) => `the data of ${name}`),
+    ]),
+  }
+}
+
+const unique = (names: readonly string[]): string[] => [...new Set(names)]
+
+/** Where the deployed services have each path now. The backup itself never names a place to write to. */
+export const locatePaths = (
+  parts: readonly PathPart[],
+  deployed: readonly ServiceView[],
+  { hosts }: Pick<PlacementView, 'hosts'>,
+): PathRestore[] => {
+  const nameOf = (id: string): string => hosts.find((host) => host.id === id)?.name ?? id
+  const current = listWritablePaths(deployed)
+  return parts.map((part) => {
+    const places = current.filter(({ path }) => path === part.path)
+    const isOnly =
+      places.length === 1 && parts.filter(({ path }) => path === part.path).length === 1
+    const place = isOnly ? places[0] : places.find(({ host }) => nameOf(host) === part.host)
+    if (place)
+      return { part, host: place.host, entry: part.is_file ? place.source : `${place.source}/` }
+    const reason =
+      places.length === 0
+        ? 'no service mounts it for writing'
+        : `the backup has that of ${part.host}, and it is mounted on ${places.map(({ host }) => nameOf(host)).join(', ')}`
+    throw new CommandError('conflict', `cannot restore ${part.path}: ${reason}`, {
+      hint: `restore the other services by name, and read ${part.file} with restic, as docs/reference/backups.md shows`,
+    })
+  })
+}

@@ -1,0 +1,103 @@
+// The program in the backup image: the scheduled job, or one step of a command.
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
+import { basename, join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { Readable } from 'node:stream'
+import { describeError } from '../../../lib/errors.ts'
+import { printable } from '../../../lib/terminal/printable.ts'
+import { deadlineSignal } from '../../../lib/time.ts'
+import { type BackupSettings, parseBackupSettings } from '../../../spec/service/backup.ts'
+import type { StreamingContext } from '../../context.ts'
+import { formatError } from '../../format-error.ts'
+import { importFrom } from '../../volumes/archives/import-archive.ts'
+import { createTarReader } from '../../volumes/archives/tar-reader.ts'
+import { listBackups } from '../backup-catalog.ts'
+import { SECRETS_FOLDER } from '../worker-container.ts'
+import type { WorkerAction, WorkerLine, WorkerMessage, WorkerRequests } from '../worker-protocol.ts'
+import { replaceData } from './replace-data.ts'
+import { openRestic } from './restic.ts'
+import { findBackupJob, readIndex, runScheduledBackup } from './scheduled-backup.ts'
+import { storeBackup } from './store-backup.ts'
+import { readPart, verifyParts } from './verify-parts.ts'
+import type { WorkerContext } from './worker-context.ts'
+
+const ACTIONS: {
+  [Action in WorkerAction]: (
+    request: WorkerRequests[Action],
+    context: WorkerContext,
+  ) => Promise<unknown>
+} = {
+  list: async (_, { restic }) => listBackups(await restic.list()),
+  index: ({ backup }, { restic }) => readIndex(restic, backup.snapshot),
+  verify: ({ parts }, context) => verifyParts(parts, context),
+  save: async ({ services }, context) =>
+    storeBackup(
+      { series: (await findBackupJob(context))?.series ?? 'none', only: services },
+      context,
+    ),
+  importVolumes: ({ part, ...options }, context) =>
+    // The user has agreed to the whole restore.
+    importFrom(
+      async () => createTarReader(readPart(part, 'read', context)),
+      options,
+      async () => {},
+      context,
+    ),
+  replace: replaceData,
+}
+
+const openContext = async (
+  settings: BackupSettings,
+  context: StreamingContext,
+): Promise<WorkerContext> => {
+  await mkdir(SECRETS_FOLDER, { recursive: true })
+  for (const [name, content] of Object.entries(settings.secrets))
+    await writeFile(join(SECRETS_FOLDER, basename(name)), content, { mode: 0o600 })
+  const signal = deadlineSignal(settings.timeout, context.signal)
+  return { ...context, signal, settings, restic: openRestic(settings, signal, context.env) }
+}
+
+/** Resolves to the exit code. */
+export const runWorker = (
+  settingsFile: string | undefined,
+  context: StreamingContext,
+): Promise<number> =>
+  settingsFile === undefined ? answerRequest(context) : runJob(settingsFile, context)
+
+/** An alert quotes the job's last line, so that has the whole outcome. */
+const runJob = async (file: string, context: StreamingContext): Promise<number> => {
+  try {
+    const settings = parseBackupSettings(JSON.parse(await readFile(file, 'utf8')))
+    context.err.line(await runScheduledBackup(await openContext(settings, context)))
+    return 0
+  } catch (error) {
+    context.err.line(printable(describeError(error)))
+    return 1
+  }
+}
+
+const answerRequest = async (context: StreamingContext): Promise<number> => {
+  const send = (line: WorkerLine): void => context.out.line(JSON.stringify(line))
+  const write = (text: string): void => send({ type: 'progress', text })
+  const err = { ...context.err, write, line: (text = '') => write(`${text}\n`) }
+  const lines = createInterface({ input: Readable.from(context.stdin) })
+  // The engine closes the input when the command has gone.
+  const gone = new AbortController()
+  lines.once('close', () => gone.abort())
+  const { value: first } = await lines[Symbol.asyncIterator]().next()
+  // Its sender has this engine's socket too, so the request needs no more than this.
+  const { action, request, settings, prefix }: WorkerMessage = JSON.parse(first)
+  try {
+    const signal = AbortSignal.any([context.signal, gone.signal])
+    const own = { ...context, engine: { prefix }, out: err, err, signal }
+    const result = await ACTIONS[action](
+      request as never,
+      await openContext(parseBackupSettings(settings), own),
+    )
+    send({ type: 'result', result })
+  } catch (error) {
+    const [text = '', hint] = formatError(error, err, prefix)
+    send({ type: 'error', text: text.replace(/^error: /, ''), hint })
+  }
+  return 0
+}

@@ -1,0 +1,120 @@
+// One run of the job: a backup, its rehearsal if one is due, and then retention.
+import { requireHost } from '../../../connect/nodes/find-host.ts'
+import { CommandError } from '../../../lib/command-error.ts'
+import { printable } from '../../../lib/terminal/printable.ts'
+import { BACKUP_SERVICE } from '../../../spec/service/backup.ts'
+import type { JobView } from '../../../views/policy-views.ts'
+import {
+  describeGaps,
+  fileOf,
+  INDEX_FILE,
+  listBackups,
+  parseIndex,
+  REHEARSAL_FILE,
+  type ResticSnapshot,
+  readTag,
+  toTags,
+} from '../backup-catalog.ts'
+import { type Restic, ResticError } from './restic.ts'
+import { findObsoleteSnapshots } from './retention.ts'
+import { storeBackup } from './store-backup.ts'
+import { verifyParts } from './verify-parts.ts'
+import type { WorkerContext } from './worker-context.ts'
+
+export const findBackupJob = async (context: WorkerContext): Promise<JobView['backup']> =>
+  (await (await requireHost(context)).hosts()).jobs?.find(
+    ({ project, service }) => project === context.settings.project && service === BACKUP_SERVICE,
+  )?.backup
+
+export const readIndex = async (restic: Restic, snapshot: string) =>
+  parseIndex(await restic.run(['dump', '--no-lock', '--no-cache', snapshot, `/${INDEX_FILE}`]))
+
+const hasCode = (error: unknown, code: ResticError['code']): boolean =>
+  error instanceof ResticError && error.code === code
+
+/** Resolves to its last line. Throws unless a complete backup was stored and all went well. */
+export const runScheduledBackup = async (context: WorkerContext): Promise<string> => {
+  const { settings, restic, err } = context
+  const job = await findBackupJob(context)
+  if (!job) throw new CommandError('failed', 'the node does not know this job')
+  const { series } = job
+  const earlier = await restic.list().catch(async (error: unknown) => {
+    if (!hasCode(error, 'no-repository')) throw error
+    await restic.run(['init'])
+    err.line('created the repository; keep its password outside the cluster')
+    return []
+  })
+  // It removes only the locks of programs that have died.
+  await restic.run(['unlock'])
+
+  const { id, missing } = await storeBackup({ series }, context)
+  if (missing.length > 0)
+    throw new CommandError(
+      'failed',
+      `${id ? `backup ${id} lacks` : 'nothing was stored, not'} ${describeGaps(missing)}`,
+    )
+  if (!id)
+    throw new CommandError(
+      'failed',
+      `${settings.project} has no volume, writable folder or dump to store`,
+    )
+
+  const isOwn = (snapshot: ResticSnapshot): boolean => readTag(snapshot, 'series') === series
+  if (job.last_good && !earlier.some(isOwn))
+    throw new CommandError(
+      'failed',
+      `the earlier backups are gone from the repository; it has only the new backup ${id}`,
+    )
+  const rehearsal = earlier.findLast((each) => isOwn(each) && fileOf(each) === REHEARSAL_FILE)
+  const isDue = !rehearsal || Math.abs(Date.now() - Date.parse(rehearsal.time)) >= settings.rehearse
+  if (isDue) await rehearse(id, series, context)
+  await applyRetention(id, series, context)
+  return `backup ${id} is complete${isDue ? ', and was read back whole' : ''}`
+}
+
+/** Until it succeeds, it stays due, and so no old backup is removed. */
+const rehearse = async (id: string, series: string, context: WorkerContext): Promise<void> => {
+  const { restic, settings } = context
+  const backup = listBackups(await restic.list()).find((each) => each.id === id)
+  if (!backup) throw new CommandError('failed', `the repository has lost the new backup ${id}`)
+  await verifyParts((await readIndex(restic, backup.snapshot)).parts, context)
+  await restic.store(REHEARSAL_FILE, toTags({ project: settings.project, series, id }), [
+    Buffer.from(`${id}\n`),
+  ])
+}
+
+const applyRetention = async (
+  latest: string,
+  series: string,
+  { restic, settings: { keep }, err }: WorkerContext,
+): Promise<void> => {
+  if (keep === 'all') return
+  const obsolete = findObsoleteSnapshots(await restic.list(), {
+    series,
+    latest,
+    keep,
+    now: Date.now(),
+  })
+  if (obsolete.length === 0) return
+  const forget = async (isIndex: boolean): Promise<number> => {
+    const ids = obsolete
+      .filter((each) => (fileOf(each) === INDEX_FILE) === isIndex)
+      .map(({ id }) => id)
+    if (ids.length > 0) await restic.run(['forget', ...(isIndex ? [] : ['--prune']), ...ids])
+    return ids.length
+  }
+  try {
+    // The indexes go first, so that a backup is never listed without its parts.
+    const count = await forget(true)
+    await forget(false)
+    err.line(`old backups removed: ${count}`)
+  } catch (cause) {
+    if (!hasCode(cause, 'locked'))
+      throw new CommandError(
+        'failed',
+        `backup ${latest} is complete, but old ones cannot be removed`,
+        { cause },
+      )
+    err.line(printable('old backups stay until a later run, because the repository is locked'))
+  }
+}

@@ -1,0 +1,237 @@
+// Stores one backup. Data that cannot be read leaves a gap; a failure of the repository ends the backup.
+import { randomBytes } from 'node:crypto'
+import { CommandError } from '../../../lib/command-error.ts'
+import { describeError } from '../../../lib/errors.ts'
+import { printable } from '../../../lib/terminal/printable.ts'
+import { pause } from '../../../lib/time.ts'
+import { readFolderKind } from '../../../runtime/volumes/copies/read-folder.ts'
+import { formatSize } from '../../../spec/units.ts'
+import { listVolumes } from '../../../views/diagnosis/custody-notes.ts'
+import { withProgress } from '../../volumes/archives/archive-files.ts'
+import { openSetHost, readVolumeSets } from '../../volumes/archives/archive-host.ts'
+import { archiveSets, inspectSet } from '../../volumes/archives/export-sets.ts'
+import { type ArchivedSet, listArchivedNames } from '../../volumes/archives/manifest.ts'
+import { type SnapshotSource, takeSnapshot } from '../../volumes/archives/take-snapshot.ts'
+import { requireWholeTar } from '../../volumes/archives/tar-reader.ts'
+import { openVolumeCluster } from '../../volumes/host-access.ts'
+import {
+  type BackupGap,
+  type BackupIndex,
+  type BackupPart,
+  INDEX_FILE,
+  toTags,
+} from '../backup-catalog.ts'
+import type { StoredBackup } from '../worker-protocol.ts'
+import type { WritablePath } from '../writable-paths.ts'
+import { listOwners, listSources } from './list-sources.ts'
+import { ResticError } from './restic.ts'
+import { readDump } from './service-commands.ts'
+import type { WorkerContext } from './worker-context.ts'
+
+/** Long enough for the hosts to notice that one of them has died. */
+const RETRY_AFTER_MS = 15_000
+
+/** `only` makes it the backup that undoes a restore of these services. */
+type BackupRequest = { series: string; only?: readonly string[] }
+
+type Store = (
+  file: string,
+  source: AsyncIterable<Uint8Array>,
+) => Promise<{ file: string; snapshot: string; bytes: number }>
+
+type Found = { parts: BackupPart[]; missing: BackupGap[] }
+
+export const storeBackup = async (
+  { series, only }: BackupRequest,
+  context: WorkerContext,
+): Promise<StoredBackup> => {
+  const { settings, restic, err } = context
+  const id = randomBytes(4).toString('hex')
+  const tags = toTags({ project: settings.project, series, id })
+  const store: Store = async (file, source) => {
+    const { sentBytes, ...stored } = await restic.store(
+      file,
+      tags,
+      withProgress(source, `${file}: read`, context),
+    )
+    err.line(
+      printable(
+        `stored ${file}: ${formatSize(stored.bytes)}, of which ${formatSize(sentBytes)} was sent`,
+      ),
+    )
+    return { file, ...stored }
+  }
+  // Dumps go first, so that the backup has each upload that a row refers to.
+  const found: Found[] = []
+  for (const service of (await observe(only, context)).dumps) {
+    const dump = async (): Promise<Found> => ({
+      parts: [
+        {
+          type: 'dump',
+          services: [service],
+          ...(await store(`${service}.dump`, readDump(service, context))),
+        },
+      ],
+      missing: [],
+    })
+    const gap = { services: [service], what: 'the dump' }
+    found.push(await tryTwice(dump, (reason) => [{ ...gap, reason }], context))
+  }
+  let attempted: Omit<BackupGap, 'reason'>[] = []
+  const copy = async (): Promise<Found> => {
+    const sources = await observe(only, context)
+    attempted = [
+      ...sources.sets.map(describeSet),
+      ...sources.paths.map(describePath),
+      ...sources.gaps,
+    ]
+    return storeFiles(sources, store, context)
+  }
+  found.push(
+    await tryTwice(copy, (reason) => attempted.map((gap) => ({ reason, ...gap })), context),
+  )
+
+  const index: BackupIndex = {
+    version: 1,
+    parts: found.flatMap(({ parts }) => parts),
+    missing: found.flatMap(({ missing }) => missing),
+  }
+  if (index.parts.length === 0) return index
+  const lacks = [...new Set(index.missing.flatMap(({ services }) => services))]
+  const kind = only ? 'undo' : lacks.length > 0 ? 'partial' : 'complete'
+  const summary = [`kind=${kind}`, ...lacks.map((service) => `lacks=${service}`)]
+  await restic.store(
+    INDEX_FILE,
+    [...tags, ...summary],
+    [Buffer.from(`${JSON.stringify(index, undefined, 2)}\n`)],
+  )
+  return { ...index, id }
+}
+
+const observe = async (only: BackupRequest['only'], context: WorkerContext) => {
+  const cluster = await openVolumeCluster(context)
+  const [{ sets, architectures }, services] = await Promise.all([
+    readVolumeSets(cluster),
+    cluster.local.services(),
+  ])
+  const data = { volumes: cluster.placement.volumes, services, sets }
+  return { ...listSources(context.settings, data, only), cluster, architectures }
+}
+
+/** Throws if there is nothing to blame, so that no failure can pass for a complete backup. */
+const tryTwice = async (
+  attempt: () => Promise<Found>,
+  toGaps: (reason: string) => BackupGap[],
+  { err, signal }: WorkerContext,
+): Promise<Found> => {
+  const explain = (error: unknown): string => {
+    if (error instanceof ResticError || signal.aborted) throw error
+    return describeError(error)
+  }
+  try {
+    return await attempt()
+  } catch (error) {
+    err.line(printable(`${explain(error)}; trying once more`))
+    await pause(RETRY_AFTER_MS, signal)
+  }
+  return attempt().catch((error: unknown) => {
+    const missing = toGaps(explain(error))
+    if (missing.length === 0) throw error
+    return { parts: [], missing }
+  })
+}
+
+const describeSet = (
+  set: Pick<ArchivedSet, 'services'> & { volumes: readonly { name: string }[] },
+) => ({
+  services: listOwners(set),
+  what: listVolumes({ volumes: set.volumes.map(({ name }) => name) }),
+})
+
+const describePath = ({ services, path }: WritablePath) => ({ services, what: path })
+
+type Sources = Awaited<ReturnType<typeof observe>>
+
+/** Leaves out what a host that is away has, and what is no plain volume, folder or file. */
+const inspectSources = async (
+  { cluster, architectures, ...sources }: Sources,
+  { signal }: WorkerContext,
+) => {
+  const hosts = new Map<string, SnapshotSource>()
+  const missing = [...sources.gaps]
+  const sets: ArchivedSet[] = []
+  const paths: (WritablePath & { entry: string; hostName: string })[] = []
+  const onHost = async (
+    host: string,
+    gap: Omit<BackupGap, 'reason'>,
+    inspect: (source: SnapshotSource) => Promise<void>,
+  ) => {
+    try {
+      const source = hosts.get(host) ?? { access: await openSetHost(cluster, host), volumes: [] }
+      await inspect(source)
+      if (source.volumes.length > 0) hosts.set(host, source)
+    } catch (error) {
+      if (!(error instanceof CommandError)) throw error
+      missing.push({ ...gap, reason: error.message })
+    }
+  }
+  for (const set of sources.sets)
+    await onHost(set.host, describeSet(set), async ({ access, volumes }) => {
+      const { archived, others } = await inspectSet(access, set, architectures)
+      if (others.length > 0)
+        missing.push({
+          ...describeSet({ ...set, volumes: others }),
+          reason: 'it has a driver or driver_opts; list it in exclude, or give a dump',
+        })
+      if (archived.volumes.length > 0) sets.push(archived)
+      volumes.push(...listArchivedNames({ sets: [archived] }))
+    })
+  for (const path of sources.paths)
+    await onHost(path.host, describePath(path), async ({ access, volumes }) => {
+      const kind = await readFolderKind(access, path.source, [], signal)
+      if (kind === 'missing') throw new CommandError('not-found', `it is gone from ${access.name}`)
+      if (kind === 'special') return
+      const entry = kind === 'file' ? path.source : `${path.source}/`
+      paths.push({ ...path, entry, hostName: access.name })
+      volumes.push(entry)
+    })
+  return { hosts, sets, paths, missing }
+}
+
+const storeFiles = async (
+  sources: Sources,
+  store: Store,
+  context: WorkerContext,
+): Promise<Found> => {
+  const { project } = context.settings
+  const { hosts, sets, paths, missing } = await inspectSources(sources, context)
+  const parts: BackupPart[] = []
+  const snapshot = await takeSnapshot(hosts, context)
+  try {
+    if (sets.length > 0)
+      parts.push({
+        type: 'volumes',
+        services: [...new Set(sets.flatMap(listOwners))],
+        sets: sets.map((set) => ({
+          services: listOwners(set),
+          volumes: listArchivedNames({ sets: [set] }),
+        })),
+        ...(await store(`${project}.tar`, archiveSets(snapshot, { project, sets, omitted: [] }))),
+      })
+    for (const { path, services, host, hostName, entry } of paths) {
+      const file = `${path.replace(/^\.?\//, '').replace(/[^\w.-]/g, '_')}@${hostName}.tar`
+      const stored = await store(file, requireWholeTar(snapshot.read(entry, { host })))
+      parts.push({
+        type: 'path',
+        services,
+        path,
+        host: hostName,
+        is_file: !entry.endsWith('/'),
+        ...stored,
+      })
+    }
+  } finally {
+    await snapshot.discard()
+  }
+  return { parts, missing }
+}
