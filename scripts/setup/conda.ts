@@ -13,6 +13,7 @@ const INSTALLERS = ['micromamba', 'mamba', 'conda']
 const PACKAGES = {
   caddy: 'caddy=2',
   consul: 'consul=1.7.3',
+  minio: 'minio-server',
   prometheus: 'prometheus=2',
   traefik: 'traefik=3',
 }

@@ -29,6 +29,7 @@ export type Need =
   | 'compose'
   | 'consul'
   | 'prometheus'
+  | 'minio'
   | 'traefik'
   | 'restic'
   | 'rsync'
@@ -51,6 +52,7 @@ const NEEDS: readonly Need[] = [
   'compose',
   'consul',
   'prometheus',
+  'minio',
   'traefik',
   'restic',
   'rsync',

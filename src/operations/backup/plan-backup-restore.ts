@@ -1,5 +1,7 @@
 // What a restore replaces, and which services must not run meanwhile. Pure.
+import { describeUnreachable, isHostReachable } from '../../connect/engine/host-engines.ts'
 import { CommandError } from '../../lib/command-error.ts'
+import { shellQuote } from '../../lib/strings.ts'
 import type { BackupSettings } from '../../spec/service/backup.ts'
 import { shortVolumeName } from '../../views/diagnosis/custody-notes.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
@@ -19,16 +21,25 @@ export type BackupRestorePlan = {
   services: string[]
   /** The services that are stopped meanwhile. */
   stopped: string[]
+  /** The services that have no place for their mounted paths yet, and so are created. */
+  created: string[]
+  /** The services that do not run, and are started to take their dumps. */
+  started: string[]
   /** What is replaced, for the user. */
   items: string[]
 }
 
-/** `deployed` are the project's services. Throws CommandError. */
+type RestoredCluster = Pick<PlacementView, 'hosts'> & {
+  /** The project's services. */
+  deployed: readonly Pick<ServiceView, 'project' | 'name' | 'needs' | 'ready' | 'mounts'>[]
+}
+
+/** Throws CommandError. */
 export const planBackupRestore = (
   { parts }: BackupIndex,
   service: string | undefined,
   { project, commands }: Pick<BackupSettings, 'project' | 'commands'>,
-  deployed: readonly Pick<ServiceView, 'project' | 'name' | 'needs'>[],
+  { deployed, hosts }: RestoredCluster,
 ): BackupRestorePlan => {
   const isWanted = ({ services }: { services: readonly string[] }): boolean =>
     service === undefined || services.includes(service)
@@ -57,6 +68,29 @@ export const planBackupRestore = (
     databases.some((each) =>
       dependsOn({ project, service: each }, { project, service: name }, deployed),
     )
+  const places = listWritablePaths(deployed).filter(({ path }) =>
+    paths.some((part) => part.path === path),
+  )
+  const away = hosts.find(
+    (host) => !isHostReachable(host) && places.some((place) => place.host === host.id),
+  )
+  if (away)
+    throw new CommandError(
+      'conflict',
+      `${away.name} ${describeUnreachable(away)}, and has a folder that is to be restored`,
+      {
+        hint: [
+          {
+            text: 'if it is gone for good, first remove it',
+            command: `serfnode host rm ${shellQuote(away.name)}`,
+          },
+        ],
+      },
+    )
+  const hasPlace = (name: string): boolean =>
+    places.some(
+      (place) => place.services.includes(name) && hosts.some(({ id }) => id === place.host),
+    )
   // Any service may write to a database, with or without `depends_on`.
   const stopsAll = service === undefined || dumps.length > 0
   return {
@@ -68,6 +102,10 @@ export const planBackupRestore = (
       .map(({ name }) => name)
       .filter((name) => !databases.includes(name))
       .filter((name) => withFiles.includes(name) || (stopsAll && !isNeeded(name))),
+    created: unique(paths.flatMap(({ services }) => services)).filter((name) => !hasPlace(name)),
+    started: dumped.filter(
+      (name) => !deployed.some((each) => each.name === name && each.ready > 0),
+    ),
     items: unique([
       ...sets.flatMap((set) => set.volumes.map(shortVolumeName)),
       ...paths.map(({ path }) => path),

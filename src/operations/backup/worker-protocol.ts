@@ -18,7 +18,7 @@ export type WorkerRequests = {
   index: { backup: Backup }
   verify: { parts: readonly BackupPart[] }
   /** Stores the data of these services, for undoing a restore. */
-  save: { services: readonly string[] }
+  save: { services: readonly string[]; hasVolumes: boolean }
   importVolumes: { part: BackupPart; name: string; project: RestoredProject }
   replace: { paths: readonly PathRestore[]; dumps: readonly BackupPart[] }
 }

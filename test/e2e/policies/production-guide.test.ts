@@ -39,7 +39,7 @@ volumes:
   data:
 `)
 
-const BACKUP = parse(snippet('data/backups.md', 'Dump the database every night', 'yaml'))
+const BACKUP = parse(snippet('data/dumps-and-archives.md', 'Dump the database every night', 'yaml'))
 
 const FILE = stringify({
   ...SHOP,
@@ -51,9 +51,12 @@ const ALERTS = ['Set up receivers', 'See what is open']
   .map((heading) => snippet('operate/alerts.md', heading, 'console'))
   .map((block) => /^\$ (serfnode alerts.*)/m.exec(block)![1])
   .join('\n')
-const DUMP = snippet('data/backups.md', 'Dump the database every night', 'sh')
+const DUMP = snippet('data/dumps-and-archives.md', 'Dump the database every night', 'sh')
 // This shop has no worker.
-const RESTORE = snippet('data/backups.md', 'Restore a dump', 'sh').replaceAll(' worker', '')
+const RESTORE = snippet('data/dumps-and-archives.md', 'Restore a dump', 'sh').replaceAll(
+  ' worker',
+  '',
+)
 const DEPLOY_FROM_CI = snippet('deploy/teams-and-ci.md', 'Deploy from CI', 'sh')
 
 describe('the commands of the guides to alerts, dumps and CI', { skip: noLab() }, () => {

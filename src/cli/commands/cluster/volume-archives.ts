@@ -13,7 +13,7 @@ import { argument, defineCommand, option } from '../../command.ts'
 export const volumeExport = defineCommand<ExportRequest>({
   summary: 'write a consistent tar archive of a project, service or volume',
   description:
-    'All volumes are of one moment, on whichever hosts they are. Each host first makes a copy, for which it needs room. The services are paused for the last changes, unless the standby of a volume says otherwise. See docs/data/backups.md.',
+    'All volumes are of one moment, on whichever hosts they are. Each host first makes a copy, for which it needs room. The services are paused for the last changes, unless the standby of a volume says otherwise. See docs/data/dumps-and-archives.md.',
   arguments: [
     argument('<name>', 'a volume as serfnode volume ls names it, or else a project or a service'),
   ],
@@ -35,7 +35,7 @@ export const volumeExport = defineCommand<ExportRequest>({
 export const volumeImport = defineCommand<ImportRequest & { yes?: boolean }>({
   summary: 'restore a project, service or volume from a tar archive',
   description:
-    'Nothing changes until the whole archive has arrived. Then the services are restarted on the new data, and the old data is kept under another name. It also works while their host is dead, and before the first up. See docs/data/backups.md.',
+    'Nothing changes until the whole archive has arrived. Then the services are restarted on the new data, and the old data is kept under another name. It also works while their host is dead, and before the first up. See docs/data/dumps-and-archives.md.',
   arguments: [
     argument('<name>', 'what to restore: a volume such as shop_data, a project or a service'),
     argument('[file]', 'a tar archive, which may be gzipped; default: standard input'),

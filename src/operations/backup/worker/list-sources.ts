@@ -6,6 +6,7 @@ import { shortVolumeName } from '../../../views/diagnosis/custody-notes.ts'
 import type { PlacementView } from '../../../views/placement-view.ts'
 import type { ServiceView } from '../../../views/service-view.ts'
 import type { BackupGap } from '../backup-catalog.ts'
+import type { WorkerRequests } from '../worker-protocol.ts'
 import { listWritablePaths, type WritablePath } from '../writable-paths.ts'
 
 type ClusterData = {
@@ -26,14 +27,14 @@ export type BackupSources = {
 export const listOwners = ({ services }: Pick<VolumeSet, 'services'>): string[] =>
   services.map((key) => splitServiceKey(key)[1])
 
-/** `only` limits it to these services. */
+/** `only` limits it to what a restore replaces. */
 export const listSources = (
   { project, commands, skipped, exclude }: BackupSettings,
   { volumes = [], services, sets: allSets }: ClusterData,
-  only?: readonly string[],
+  only?: WorkerRequests['save'],
 ): BackupSources => {
   const isWanted = (name: string): boolean =>
-    name !== BACKUP_SERVICE && (only?.includes(name) ?? true)
+    name !== BACKUP_SERVICE && (only?.services.includes(name) ?? true)
   const isCopied = (name: string): boolean =>
     isWanted(name) && !skipped.includes(name) && !Object.hasOwn(commands, name)
   const own = services.filter((each) => each.project === project)
@@ -65,8 +66,8 @@ export const listSources = (
     own.some((each) => each.name === name) || recorded.some(({ service }) => service === name)
   return {
     dumps: Object.keys(commands).filter((name) => isWanted(name) && hasData(name)),
-    sets,
+    sets: only?.hasVolumes === false ? [] : sets,
     paths: listWritablePaths(included.filter(({ name }) => isCopied(name))),
-    gaps: [...new Map(gaps.map((gap) => [gap.what, gap])).values()],
+    gaps: only ? [] : [...new Map(gaps.map((gap) => [gap.what, gap])).values()],
   }
 }

@@ -1,10 +1,15 @@
 // Overwrites mounted paths and databases with parts of a backup.
+import { posix } from 'node:path'
 import { CommandError } from '../../../lib/command-error.ts'
 import { embedScript } from '../../../lib/embed-script.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { runAttachedHelper } from '../../../runtime/attached-helper.ts'
 import { createCopyVolume } from '../../../runtime/volumes/copies/copy-volumes.ts'
-import { toVolumeAccess, volumePath } from '../../../runtime/volumes/copies/workspace.ts'
+import {
+  FOLDER_PATH,
+  toVolumeAccess,
+  volumePath,
+} from '../../../runtime/volumes/copies/workspace.ts'
 import { COPIED_FILE_NAME, isCopiedFile, toCopiedName } from '../../../spec/service/copied-paths.ts'
 import { copyName } from '../../../spec/service/volume-copies.ts'
 import { discardCopies, leaseCopies, newTransferId } from '../../volumes/archives/archive-host.ts'
@@ -49,9 +54,12 @@ const replacePath = async (
   try {
     await createCopyVolume(access.docker, volume, {})
     await writeArchive(access, { volume }, readPart(part, 'restored', context), context.signal)
-    const file = isCopiedFile(entry) ? COPIED_FILE_NAME : ''
-    const command = ['sh', '-c', REPLACE_PATH, 'sh', volumePath(volume), volumePath(entry), file]
-    const mounts = toVolumeAccess({ read: [volume], write: [entry] })
+    const [folder, ...target] = isCopiedFile(entry)
+      ? [posix.dirname(entry), `${FOLDER_PATH}/${posix.basename(entry)}`, COPIED_FILE_NAME]
+      : [entry, FOLDER_PATH]
+    const command = ['sh', '-c', REPLACE_PATH, 'sh', volumePath(volume), ...target]
+    // Unlike a mount, a bind creates the folder on a new host.
+    const mounts = { ...toVolumeAccess({ read: [volume] }), Binds: [`${folder}:${FOLDER_PATH}`] }
     await runAttachedHelper(
       access.docker,
       { purpose: 'import', image: access.image, command, host: mounts },

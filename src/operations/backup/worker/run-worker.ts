@@ -30,11 +30,8 @@ const ACTIONS: {
   list: async (_, { restic }) => listBackups(await restic.list()),
   index: ({ backup }, { restic }) => readIndex(restic, backup.snapshot),
   verify: ({ parts }, context) => verifyParts(parts, context),
-  save: async ({ services }, context) =>
-    storeBackup(
-      { series: (await findBackupJob(context))?.series ?? 'none', only: services },
-      context,
-    ),
+  save: async (only, context) =>
+    storeBackup({ series: (await findBackupJob(context))?.series ?? 'none', only }, context),
   importVolumes: ({ part, ...options }, context) =>
     // The user has agreed to the whole restore.
     importFrom(

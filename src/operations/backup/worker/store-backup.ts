@@ -21,7 +21,7 @@ import {
   INDEX_FILE,
   toTags,
 } from '../backup-catalog.ts'
-import type { StoredBackup } from '../worker-protocol.ts'
+import type { StoredBackup, WorkerRequests } from '../worker-protocol.ts'
 import type { WritablePath } from '../writable-paths.ts'
 import { listOwners, listSources } from './list-sources.ts'
 import { ResticError } from './restic.ts'
@@ -32,7 +32,7 @@ import type { WorkerContext } from './worker-context.ts'
 const RETRY_AFTER_MS = 15_000
 
 /** `only` makes it the backup that undoes a restore of these services. */
-type BackupRequest = { series: string; only?: readonly string[] }
+type BackupRequest = { series: string; only?: WorkerRequests['save'] }
 
 type Store = (
   file: string,
@@ -115,7 +115,12 @@ const observe = async (only: BackupRequest['only'], context: WorkerContext) => {
     cluster.local.services(),
   ])
   const data = { volumes: cluster.placement.volumes, services, sets }
-  return { ...listSources(context.settings, data, only), cluster, architectures }
+  return {
+    ...listSources(context.settings, data, only),
+    cluster,
+    architectures,
+    isUndo: only !== undefined,
+  }
 }
 
 /** Throws if there is nothing to blame, so that no failure can pass for a complete backup. */
@@ -154,7 +159,7 @@ type Sources = Awaited<ReturnType<typeof observe>>
 
 /** Leaves out what a host that is away has, and what is no plain volume, folder or file. */
 const inspectSources = async (
-  { cluster, architectures, ...sources }: Sources,
+  { cluster, architectures, isUndo, ...sources }: Sources,
   { signal }: WorkerContext,
 ) => {
   const hosts = new Map<string, SnapshotSource>()
@@ -189,6 +194,7 @@ const inspectSources = async (
   for (const path of sources.paths)
     await onHost(path.host, describePath(path), async ({ access, volumes }) => {
       const kind = await readFolderKind(access, path.source, [], signal)
+      if (isUndo && (kind === 'missing' || kind === 'empty')) return
       if (kind === 'missing') throw new CommandError('not-found', `it is gone from ${access.name}`)
       if (kind === 'special') return
       const entry = kind === 'file' ? path.source : `${path.source}/`

@@ -34,11 +34,11 @@ export const FOLDER_PATH = '/folder'
 
 export const volumePath = (volume: string): string => `/volumes/${toCopiedName(volume)}`
 
-const toPathMount = (path: string, isReadOnly: boolean): MountSpec => ({
+const toPathMount = (path: string): MountSpec => ({
   Type: 'bind',
   Source: path,
   Target: isCopiedFile(path) ? `${volumePath(path)}/${COPIED_FILE_NAME}` : volumePath(path),
-  ReadOnly: isReadOnly,
+  ReadOnly: true,
 })
 
 /**
@@ -55,7 +55,7 @@ export const toVolumeAccess = (
     ...[...read, ...write].map(
       (name): MountSpec =>
         isCopiedPath(name)
-          ? toPathMount(name, read.includes(name))
+          ? toPathMount(name)
           : {
               Type: 'volume',
               Source: name,

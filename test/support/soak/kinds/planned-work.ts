@@ -1,4 +1,4 @@
-// The acts of docs/reference/standby.md and docs/data/backups.md that come before a loss, or without one.
+// The acts of docs/reference/standby.md and docs/data/dumps-and-archives.md that come before a loss, or without one.
 import { PROJECT } from '../app/compose-file.ts'
 import { executeSql } from '../evidence/engines.ts'
 import {

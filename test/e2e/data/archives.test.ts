@@ -43,7 +43,7 @@ const WRITER = String.raw`seq 1000000 |
   sed 's,.*,insert into orders values (&);\n\\! echo & >>/uploads/orders; sleep 0.05,' |
   psql -h db -U postgres -q -v ON_ERROR_STOP=1`
 
-describe('the guide to backups, with PostgreSQL and uploads on different hosts', {
+describe('the guide to archives, with PostgreSQL and uploads on different hosts', {
   skip: noLab(),
 }, () => {
   /** h1 to h3 are the cluster, h4 to h6 replace it, and h7 has the backups. */
@@ -57,7 +57,7 @@ describe('the guide to backups, with PostgreSQL and uploads on different hosts',
       'RESTIC_REPOSITORY=/srv/restic',
       'RESTIC_PASSWORD_FILE=/srv/password',
     ])
-  const guide = (heading: string): string => snippet('data/backups.md', heading, 'sh')
+  const guide = (heading: string): string => snippet('data/dumps-and-archives.md', heading, 'sh')
   const onH1 = (commands: string) => followGuide(lab.host('h1'), commands, [])
   const inService = (host: string, service: string, script: string) =>
     lab.host(host).docker('exec', `shop-${service}-1`, 'bash', '-ec', script)
@@ -101,7 +101,7 @@ describe('the guide to backups, with PostgreSQL and uploads on different hosts',
       'head -c 2M /dev/urandom >/uploads/picture; cksum /uploads/picture',
     )
     await lab.host('h2').docker('exec', '-d', 'shop-web-1', 'bash', '-c', WRITER)
-    await offSite(guide('Set up off-site backups'))
+    await offSite(guide('Set up a backup machine'))
   })
   after(() => lab?.close())
 
