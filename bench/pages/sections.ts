@@ -97,6 +97,12 @@ export const SECTIONS: readonly FigureSection[] = [
       'PostgreSQL has 1 GB of tables and indexes, and gets two rows a second in a small table. With scattered writes, `pgbench` also updates 200 random rows a second. Of the small files, up to 50 a second are replaced by new ones. Both hosts share the CPUs and the disk of one machine, and their link has no limit.',
   },
   {
+    title: 'Off-site backups',
+    scenarios: ['backup'],
+    about:
+      'One host stores a volume of random bytes in MinIO, on a second host of the same machine.',
+  },
+  {
     title: 'Replicated databases',
     scenarios: ['postgres', 'mariadb'],
     about:

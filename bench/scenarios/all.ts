@@ -1,6 +1,7 @@
 import type { Scenario } from '../kit/scenario.ts'
 import { address } from './address.ts'
 import { agent } from './agent.ts'
+import { backup } from './backup.ts'
 import { bursts } from './bursts.ts'
 import { child } from './child.ts'
 import { commands } from './commands.ts'
@@ -96,6 +97,7 @@ export const SCENARIOS: readonly Scenario[] = [
   data,
   dataFiles,
   dataScattered,
+  backup,
   postgres,
   mariadb,
   imageUpdate,

@@ -50,7 +50,7 @@ export const assembleProject = (
     ...(settings && { 'x-serfnode': settings }),
     name,
     services: enabled,
-    ...usedResources(project, all),
+    ...usedResources({ ...project, ...(settings && { 'x-serfnode': settings }) }, all),
   }
 }
 

@@ -25,7 +25,7 @@ services:
       to: {
         type: 'string',
         meaning:
-          "Top level. restic's repository, which begins with `s3:`, `b2:`, `azure:`, `gs:`, `swift:`, `sftp:`, `rest:` or `rclone:`. The first backup creates it. An empty value sets up no backups.",
+          "Top level. restic's repository, which begins with `s3:`, `b2:`, `azure:`, `gs:`, `swift:`, `sftp:`, `rest:` or `rclone:`. The first backup creates it, but no bucket. An empty value sets up no backups.",
       },
       environment: {
         type: 'map, or a list of `NAME=value`',
