@@ -202,6 +202,18 @@ describe('the dashboard of a fake cluster, in a browser', () => {
     await assertSound()
   })
 
+  test('shows the age of the last good backup', async () => {
+    for (const [last_good, expected] of [
+      [undefined, /^Schedule Last good backup none yet/],
+      [new Date(Date.now() - 3 * 3_600_000).toISOString(), /Last good backup .*\(3 h.* ago\)/],
+    ] as const) {
+      Object.assign(shop.job, { backup: { series: 'a', last_good } })
+      cluster.changed()
+      await untilRegion('Schedule', expected)
+    }
+    Object.assign(shop.job, { backup: undefined })
+  })
+
   test('leads with the cause, warns of data loss, and copies a command', async () => {
     shop.loseH3()
     cluster.changed()

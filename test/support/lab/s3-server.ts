@@ -35,7 +35,9 @@ export const startS3Server = async (host: LabHost, size = '3g') => {
       host.exec(['curl', '-fsS', '--noproxy', '*', '-m', '5', `${url}/minio/health/cluster`]),
     )
   }
-  await shell(`mkdir ${DATA}; mount -t tmpfs -o size=${size} s3 ${DATA}; mkdir -p ${DATA}/data/backups`)
+  await shell(
+    `mkdir ${DATA}; mount -t tmpfs -o size=${size} s3 ${DATA}; mkdir -p ${DATA}/data/backups`,
+  )
   await start()
   const resticEnv = {
     RESTIC_REPOSITORY: `s3:${url}/backups/shop`,

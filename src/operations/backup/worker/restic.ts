@@ -104,7 +104,12 @@ export const openRestic = (
         if (code === 0) resolve()
         else
           reject(
-            new ResticError(...(FAILURES[code ?? 0] ?? ['failed', `restic ${args[0]} ${reason}`])),
+            new ResticError(
+              ...(FAILURES[code ?? 0] ?? [
+                'failed',
+                `${args[0] === 'cat' ? 'opening the repository' : `restic ${args[0]}`} ${reason}`,
+              ]),
+            ),
           )
       })
     })
