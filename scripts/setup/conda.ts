@@ -11,10 +11,14 @@ const INSTALLERS = ['micromamba', 'mamba', 'conda']
 
 /** Consul 1.7 is under the MPL. Debian builds Prometheus without `consul_sd_configs`. */
 const PACKAGES = {
+  actionlint: 'actionlint=1',
+  age: 'age=1',
   caddy: 'caddy=2',
+  'check-jsonschema': 'check-jsonschema',
   consul: 'consul=1.7.3',
   minio: 'minio-server',
   prometheus: 'prometheus=2',
+  sops: 'go-sops=3',
   traefik: 'traefik=3',
 }
 
@@ -53,7 +57,7 @@ export const installFromConda = async (
   )
 }
 
-/** The programs are static, so they also run in a container. */
+/** The servers among them are static, so they also run in a container. */
 export const programPath = (name: CondaProgram): string => join(CACHE, name, 'bin', name)
 
 export const ensureProgram = async (

@@ -31,6 +31,10 @@ export type Need =
   | 'prometheus'
   | 'minio'
   | 'traefik'
+  | 'sops'
+  | 'age'
+  | 'actionlint'
+  | 'check-jsonschema'
   | 'restic'
   | 'rsync'
   | 'wireguard'
@@ -54,6 +58,10 @@ const NEEDS: readonly Need[] = [
   'prometheus',
   'minio',
   'traefik',
+  'sops',
+  'age',
+  'actionlint',
+  'check-jsonschema',
   'restic',
   'rsync',
   'wireguard',

@@ -8,6 +8,7 @@ import {
 } from '../../operations/project/find-project.ts'
 import { withProjectFiles } from '../../operations/project/project-files.ts'
 import { findShellFolder } from '../../operations/project/shell-folder.ts'
+import { warnOfSkippedCommand } from '../../operations/project/skipped-env-command.ts'
 import { checkProject } from '../../operations/up/checks.ts'
 import { asMapping, type ComposeMapping } from '../../spec/compose/compose-value.ts'
 import type { LoadedProject, ProjectSelection } from '../../spec/compose/load/open-project.ts'
@@ -72,6 +73,7 @@ const load = async (
   selection: ProjectSelection,
 ): Promise<LoadedProject> => {
   const project = await requireProject(options, context, command, selection)
+  warnOfSkippedCommand(project, context, 'the values that it supplies are missing and unchecked')
   checkProject(project)
   return project
 }

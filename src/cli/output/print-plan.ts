@@ -5,6 +5,10 @@ import { printable } from '../../lib/terminal/printable.ts'
 import { recordPlannedChange } from '../../lib/terminal/resource-change.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { warnOfMisplacement } from '../../operations/project/outcome.ts'
+import {
+  warnOfSkippedCommand,
+  withPlaceholderSecrets,
+} from '../../operations/project/skipped-env-command.ts'
 import type { UpOptions } from '../../operations/up/options.ts'
 import { describePlan, listPlanNotes } from '../../operations/up/plan/describe-plan.ts'
 import { listPlannedChanges } from '../../operations/up/plan/planned-changes.ts'
@@ -19,7 +23,9 @@ export const printUpPlan = async (
   context: CommandContext,
 ): Promise<void> => {
   const { out, err } = context
-  const { changes: plan } = (await agreeOnPlan(project, options, context)).plan
+  warnOfSkippedCommand(project, context, 'whatever uses its variables is shown as changed')
+  const { changes: plan } = (await agreeOnPlan(withPlaceholderSecrets(project), options, context))
+    .plan
   if (!plan) throw new CommandError('conflict', 'the node of this host cannot do a dry run')
   if (options.json) out.line(JSON.stringify(plan, null, 2))
   else for (const line of describePlan(plan)) out.line(printable(line))

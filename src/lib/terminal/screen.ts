@@ -35,6 +35,8 @@ export type Screen = {
   paint(style: Style | undefined, text: string): string
   /** Calls `listener` whenever the terminal is resized, until the signal aborts. */
   onResize(listener: () => void, signal: AbortSignal): void
+  /** From now on, text has `***` in place of these. The bytes of `pass` stay as they are. */
+  mask?(secrets: readonly string[]): void
   /** Calls `listener` with all that is about to be written, until the signal aborts. */
   beforeWrite?(listener: (text: string) => void, signal: AbortSignal): void
 }
@@ -62,7 +64,12 @@ export const createScreen = (output: OutputStream, env: NodeJS.ProcessEnv): Scre
   const isDumb = env['TERM'] === 'dumb'
   const colours = (env['NO_COLOR'] ?? '') === '' && (forced || (isTty && !isDumb))
   const listeners = new Set<(text: string) => void>()
-  const write = (data: string | Uint8Array): boolean => {
+  let masked: string[] = []
+  const write = (given: string | Uint8Array): boolean => {
+    const data =
+      typeof given === 'string'
+        ? masked.reduce((text, it) => text.replaceAll(it, '***'), given)
+        : given
     for (const listener of listeners) listener(Buffer.from(data).toString())
     return output.write(data)
   }
@@ -83,6 +90,11 @@ export const createScreen = (output: OutputStream, env: NodeJS.ProcessEnv): Scre
     },
     line: (text = '') => void write(`${text}\n`),
     paint: createPaint(colours),
+    mask: (secrets) => {
+      // Also as `--progress json` spells them. The longest go first, since one may contain another.
+      const escaped = secrets.map((secret) => JSON.stringify(secret).slice(1, -1))
+      masked = [...new Set([...masked, ...secrets, ...escaped])].sort((a, b) => b.length - a.length)
+    },
     beforeWrite: (listener, signal) => {
       listeners.add(listener)
       signal.addEventListener('abort', () => listeners.delete(listener), { once: true })

@@ -6,6 +6,7 @@ import {
   type ProjectSelection,
 } from '../../spec/compose/load/open-project.ts'
 import { type ProjectContext, withProjectFiles } from './project-files.ts'
+import { runEnvCommand } from './run-env-command.ts'
 import { assertServicesExist } from './select-services.ts'
 import { findShellFolder } from './shell-folder.ts'
 
@@ -26,13 +27,23 @@ export const toLoadOptions = (options: ProjectOptions) => ({
   profiles: options.profile,
 })
 
+type ProjectRequest = ProjectSelection & {
+  /** Runs `x-serfnode.env_command`. Only for a command that creates containers, and no dry run. */
+  runsEnvCommand?: boolean
+}
+
 const readProject = (
   options: ProjectOptions,
   context: ProjectContext,
-  selection: ProjectSelection,
+  { runsEnvCommand, ...selection }: ProjectRequest,
 ) =>
   withProjectFiles(context, (files) =>
-    openProject({ ...files, ...toLoadOptions(options), ...selection }),
+    openProject({
+      ...files,
+      ...toLoadOptions(options),
+      ...selection,
+      runEnvCommand: runsEnvCommand ? (command) => runEnvCommand(command, context) : undefined,
+    }),
   )
 
 /** The path of the current folder from which the project is read. Behind a symlink it has two. */
@@ -59,7 +70,7 @@ export const chooseFolder = async (
 export const findProject = async (
   options: ProjectOptions,
   context: ProjectContext,
-  selection: ProjectSelection = {},
+  selection: ProjectRequest = {},
 ): Promise<LoadedProject | undefined> => {
   const cwd = await chooseFolder(options, context)
   const project = await readProject(options, { ...context, cwd }, selection)
@@ -74,7 +85,7 @@ export const requireProject = async (
   options: ProjectOptions,
   context: ProjectContext,
   command: string,
-  selection: ProjectSelection = {},
+  selection: ProjectRequest = {},
 ): Promise<LoadedProject> => {
   const project = await findProject(options, context, selection)
   if (project) return project
@@ -89,7 +100,7 @@ export const resolveProject = async (
   options: ProjectOptions,
   context: ProjectContext,
   command: string,
-  selection: ProjectSelection = {},
+  selection: ProjectRequest = {},
 ): Promise<{ name: string; project?: LoadedProject }> => {
   if (options.projectName && options.file === undefined) return { name: options.projectName }
   const project = await findProject(options, context, { skipsEnvFiles: true, ...selection })

@@ -12,6 +12,8 @@ type InterpolationOptions = {
   lookup: VariableLookup
   /** Called for an unset variable that has no default. */
   onUnset?: (name: string) => void
+  /** Gives such a variable a value instead, even a required one. */
+  placeholder?: ((name: string) => string) | undefined
 }
 
 const NAME = /[A-Za-z_][A-Za-z0-9_]*/y
@@ -75,9 +77,9 @@ export const closingBrace = (text: string, from: number): number | undefined => 
   return last < from ? undefined : last
 }
 
-const lookUpOrEmpty = (name: string, { lookup, onUnset }: InterpolationOptions): string => {
-  const value = lookup(name)
-  if (value === undefined) onUnset?.(name)
+const lookUpOrEmpty = (name: string, options: InterpolationOptions): string => {
+  const value = options.lookup(name) ?? options.placeholder?.(name)
+  if (value === undefined) options.onUnset?.(name)
   return value ?? ''
 }
 
@@ -96,6 +98,7 @@ const expandBraced = (
   if (operator === '+') return isSet ? interpolate(rest, options) : { text: '' }
   if (isSet) return { text: value ?? '' }
   if (operator === '-') return interpolate(rest, options)
+  if (options.placeholder) return { text: options.placeholder(name) }
   const message = interpolate(rest, options)
   const reason = 'text' in message && message.text !== '' ? `: ${message.text}` : ''
   return { problem: `the variable ${name} must be set${reason}` }

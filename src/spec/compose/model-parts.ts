@@ -240,6 +240,8 @@ export type ProjectExtension = SerfnodeExtension &
   SubnetPoolSetting & {
     /** The only cluster on which commands may use the file. */
     cluster?: string
+    /** Prints variables as an env file. Only the machine that deploys runs it. */
+    env_command?: string[]
     /** By the event's key as it is written. */
     handlers?: Record<string, ComposeHandler>
     alerts?: ComposeAlerts

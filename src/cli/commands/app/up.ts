@@ -40,7 +40,10 @@ export const up = defineCommand<UpCommandOptions>({
   runsIn: 'anywhere',
   run: async ({ json, ...options }, context) => {
     const { out } = context
-    const project = await requireProject(options, context, 'up', { services: options.services })
+    const project = await requireProject(options, context, 'up', {
+      services: options.services,
+      runsEnvCommand: !options.dryRun,
+    })
     const request = {
       ...options,
       asksAboutOrphans: true,

@@ -5,6 +5,7 @@ import { buildServices } from '../../../operations/images/build-services.ts'
 import { pushServiceImages } from '../../../operations/images/push-images.ts'
 import { requireProject } from '../../../operations/project/find-project.ts'
 import { selectServices } from '../../../operations/project/select-services.ts'
+import { mayBuildNeedCommand } from '../../../operations/project/skipped-env-command.ts'
 import { parseBytes } from '../../../spec/compose/units.ts'
 import { argument, listOption, option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
@@ -56,11 +57,15 @@ export const composeBuild = defineComposeCommand<ComposeBuildOptions>({
     ['serfnode compose build --no-cache --pull web', 'web, from the newest base image'],
   ],
   run: async ({ services, withDependencies = false, push, ...options }, context) => {
-    const project = await requireProject(options, context, 'compose build', {
-      services,
-      skipsEnvFiles: true,
-    })
-    const names = selectServices(project, services, { withDependencies })
+    const load = (runsEnvCommand: boolean) =>
+      requireProject(options, context, 'compose build', {
+        services,
+        skipsEnvFiles: true,
+        runsEnvCommand,
+      })
+    const plain = await load(false)
+    const names = selectServices(plain, services, { withDependencies })
+    const project = mayBuildNeedCommand(plain, names, context) ? await load(true) : plain
     const deps = { docker: await context.docker(), context }
     const flags = { ...options, noCache: !options.cache, allPlatforms: true }
     const built = await buildServices(project, names, flags, deps)

@@ -18,6 +18,7 @@ export const composeCreate = defineComposeCommand<UpOptions>({
   run: async (options, context) => {
     const project = await requireProject(options, context, 'compose create', {
       services: options.services,
+      runsEnvCommand: true,
     })
     await upProject(project, { ...options, start: false }, context)
     return 0

@@ -51,6 +51,7 @@ export const composeRun = defineComposeCommand<RunCommandOptions>({
     const context = quiet ? { ...outer, err: restyle(outer.err, { hidesProgress: true }) } : outer
     const project = await requireProject(options, context, 'compose run', {
       services: [options.service],
+      runsEnvCommand: true,
     })
     const overrides = quiet && { quietBuild: true, quietPull: true }
     return runOneOff(project, { ...options, ...overrides }, context)

@@ -18,6 +18,7 @@ export const composeScale = defineComposeCommand<{ counts: string[]; deps?: bool
     const options = { ...flags, services: counts.map((text) => parseScale(text)[0]), scale: counts }
     const project = await requireProject(options, context, 'compose scale', {
       services: options.services,
+      runsEnvCommand: true,
     })
     await upProject(project, { ...options, rerunsJobs: false }, context)
     return 0

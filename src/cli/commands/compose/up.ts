@@ -74,7 +74,10 @@ export const composeUp = defineComposeCommand<UpCommandOptions>({
   run: async (flags, context) => {
     checkAttachFlags(flags)
     if (flags.json && !flags.dryRun) throw new CommandError('usage', '--json needs --dry-run')
-    const project = await requireProject(flags, context, 'compose up', { services: flags.services })
+    const project = await requireProject(flags, context, 'compose up', {
+      services: flags.services,
+      runsEnvCommand: !flags.dryRun,
+    })
     const options = { ...withOrphanSetting(flags, project), offersTakeOver: !flags.yes }
     if (Object.keys(project.services).length === 0)
       throw new CommandError('usage', 'no service is enabled', {

@@ -6,6 +6,7 @@ import {
   type VariableLookup,
   type VariableState,
 } from '../interpolate.ts'
+import { type CommandVariables, findPlaceholder } from './command-variables.ts'
 
 /** By variable: those from which an env file has made its value. */
 export type VariableInputs = Map<string, ReadonlyMap<string, VariableState>>
@@ -14,6 +15,7 @@ export type EnvFileOptions = {
   lookup: VariableLookup
   diagnostics: Diagnostics
   inputs?: VariableInputs | undefined
+  commandVariables?: CommandVariables | undefined
 }
 
 // No message quotes the file: what looks like the name of a variable may be part of a password.
@@ -30,7 +32,7 @@ const NO_NAME = 'found no variable name, expected NAME=value'
 export const parseDotEnv = (
   file: string,
   text: string,
-  { lookup, diagnostics, inputs }: EnvFileOptions,
+  { lookup, diagnostics, inputs, commandVariables }: EnvFileOptions,
   earlierFiles: ReadonlyMap<string, string> = new Map(),
 ): Map<string, string> => {
   const seen: Map<string, VariableState>[] = []
@@ -45,6 +47,7 @@ export const parseDotEnv = (
         return value
       },
       onUnset: () => diagnostics.warning({ file, line, message: UNSET }),
+      placeholder: findPlaceholder(commandVariables),
     })
     if ('text' in result) return result.text
     diagnostics.problem({ file, line, message: result.problem })

@@ -1,5 +1,6 @@
 import { resolve } from 'node:path'
 import type { Diagnostics } from '../../yaml/config-error.ts'
+import type { CommandVariables } from './command-variables.ts'
 import type { FileReader } from './file-reader.ts'
 import type { Variables } from './project-variables.ts'
 import { type SourceNode, textOf } from './source-node.ts'
@@ -16,6 +17,8 @@ export type LoadContext = {
   relativePaths: Set<string>
   read: FileReader
   diagnostics: Diagnostics
+  /** Only in a project with an `env_command`. */
+  commandVariables?: CommandVariables | undefined
 }
 
 const REMOTE = /^(?:[a-z][\w+.-]*:\/\/|git@)/

@@ -1,5 +1,6 @@
 import type { KeyPath } from '../compose-value.ts'
 import { interpolate, type VariableState } from '../interpolate.ts'
+import { findPlaceholder, isIdentityKey, NOT_FROM_COMMAND } from './command-variables.ts'
 import type { LoadContext } from './load-context.ts'
 import { type ComposeDocument, parseDocuments } from './parse-documents.ts'
 import { lookUpIn, recordLookups } from './project-variables.ts'
@@ -28,7 +29,7 @@ export const loadFile = async (file: string, context: LoadContext): Promise<Comp
 }
 
 /** Warns once about each variable that is not set. */
-const createInterpolator = ({ variables, isRaw, diagnostics }: LoadContext) => {
+const createInterpolator = ({ variables, isRaw, diagnostics, commandVariables }: LoadContext) => {
   const unset = new Set<string>()
   const interpolateNode = (node: SourceNode, path: KeyPath): SourceNode => {
     if (typeof node.value !== 'string')
@@ -41,11 +42,27 @@ const createInterpolator = ({ variables, isRaw, diagnostics }: LoadContext) => {
     }
     const seen = new Map<string, VariableState>()
     const lookup = recordLookups(lookUpIn(variables), seen)
-    const result = interpolate(node.value, { lookup, onUnset })
-    if ('text' in result)
-      return withValue(seen.size > 0 ? { ...node, variables: seen } : node, result.text)
-    diagnostics.problem({ ...node.at, message: `${path.join('.')}: ${result.problem}` })
-    return node
+    const isIdentity = commandVariables !== undefined && isIdentityKey(path)
+    const fill = isIdentity ? undefined : findPlaceholder(commandVariables)
+    const placeholder =
+      fill &&
+      ((name: string): string => {
+        seen.set(name, 'filled')
+        return fill(name)
+      })
+    const result = interpolate(node.value, { lookup, onUnset, placeholder })
+    const refuse = (problem: string): SourceNode => {
+      const advice = isIdentity ? `; ${NOT_FROM_COMMAND}` : ''
+      diagnostics.problem({ ...node.at, message: `${path.join('.')}: ${problem}${advice}` })
+      return node
+    }
+    if ('problem' in result) return refuse(result.problem)
+    if (seen.size === 0) return withValue(node, result.text)
+    const supplied = [...seen.keys()].find((name) => commandVariables?.supplied?.has(name))
+    if (supplied && isIdentity) return refuse(`${supplied} comes from the command`)
+    if (supplied || (placeholder && result.text.includes('${')))
+      commandVariables?.mark(node.at, path)
+    return withValue({ ...node, variables: seen }, result.text)
   }
   return interpolateNode
 }

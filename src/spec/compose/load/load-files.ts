@@ -1,3 +1,4 @@
+import { ENV_COMMAND_PATH, findEnvCommandNode } from './env-command.ts'
 import { applyExtends } from './extends.ts'
 import { adoptIncluded, findIncludes, importResources } from './include.ts'
 import type { LoadContext } from './load-context.ts'
@@ -37,8 +38,17 @@ const applyIncludes = async (
   let root = withoutPath(document.root, ['include'])
   for (const included of await findIncludes(document.root, context, including)) {
     const project = await loadFiles(included.files, included.context, including)
-    const adopted = adoptIncluded(project, included.context)
+    const adopted = adoptIncluded(withoutEnvCommand(project, context), included.context)
     root = importResources(applyResets(adopted, document.resetPaths), root)
   }
   return root
+}
+
+/** An included file may be somebody else's, and must not run a program on this machine. */
+const withoutEnvCommand = (included: SourceNode, { diagnostics }: LoadContext): SourceNode => {
+  const node = findEnvCommandNode(included)
+  const message =
+    'x-serfnode.env_command of an included file is not run; name the command in the including file'
+  if (node) diagnostics.warning({ ...node.at, message })
+  return withoutPath(included, ENV_COMMAND_PATH)
 }

@@ -1,3 +1,11 @@
+import { createDiagnostics } from '../../yaml/config-error.ts'
+import { NOT_FROM_COMMAND, trackCommandVariables } from './command-variables.ts'
+import {
+  envCommandError,
+  findEnvCommandNode,
+  type RunEnvCommand,
+  toEnvCommand,
+} from './env-command.ts'
 import { createFileReader, type ReadFile } from './file-reader.ts'
 import type { LoadContext } from './load-context.ts'
 import { loadFiles } from './load-files.ts'
@@ -9,6 +17,8 @@ export type SourceOptions = LocateOptions & {
   /** The value of `-p`. */
   name?: string | undefined
   readFile: ReadFile
+  /** Without it, `env_command` is not run, and unset variables get placeholders. */
+  runEnvCommand?: RunEnvCommand | undefined
 }
 
 /** The files of a project, merged but not yet validated. */
@@ -18,14 +28,50 @@ export type ProjectSources = ProjectLocation & {
   context: LoadContext
 }
 
-/** Undefined if there is no Compose file. With `isRaw`, variables stay as they are written. */
+/**
+ * Undefined if there is no Compose file. With `isRaw`, variables stay as they are written.
+ * @throws ConfigError if `env_command` is to be run, and it fails or the files cannot be loaded.
+ */
 export const loadSources = async (
   options: SourceOptions,
   { isRaw = false } = {},
 ): Promise<ProjectSources | undefined> => {
-  const { home, diagnostics } = options
-  const read = createFileReader(options.readFile)
-  const location = await locateProject({ ...options, read })
+  const common = { ...options, isRaw, read: createFileReader(options.readFile) }
+  // The command decides how the variables are read, so a first reading only looks for it.
+  const silent = createDiagnostics()
+  const probe = { ...common, ...trackCommandVariables(silent, undefined) }
+  const before = (await mentionsEnvCommand(probe)) ? await readSources(probe) : undefined
+  const node = before && findEnvCommandNode(before.root)
+  if (!before || !node) return readSources(common)
+  if (!options.runEnvCommand)
+    return readSources({ ...common, ...trackCommandVariables(options.diagnostics, undefined) })
+  silent.throwIfAny()
+  const output = await options.runEnvCommand(toEnvCommand(node, before.directory))
+  const shell = Object.entries(options.env).filter(([, value]) => value !== undefined)
+  const env = { ...output, ...Object.fromEntries(shell) }
+  const { variables } = await locateProject({ ...probe, env })
+  const { variables: earlier } = await locateProject(probe)
+  // These include what `.env` makes from the output.
+  const supplied = Object.keys(variables).filter((name) => variables[name] !== earlier[name])
+  const isSetting = (name: string): boolean => name.startsWith('COMPOSE_')
+  if (Object.keys(output).some(isSetting) || supplied.some(isSetting))
+    throw envCommandError(node.at, `its output sets a COMPOSE_ variable; ${NOT_FROM_COMMAND}`)
+  const tracked = trackCommandVariables(options.diagnostics, new Set(supplied))
+  return readSources({ ...common, env, ...tracked })
+}
+
+type ReadOptions = SourceOptions & Pick<LoadContext, 'read' | 'isRaw' | 'commandVariables'>
+
+/** Spares other projects the second reading. */
+const mentionsEnvCommand = async (options: ReadOptions): Promise<boolean> => {
+  const { files } = await locateProject({ ...options, diagnostics: createDiagnostics() })
+  const results = await Promise.all(files.map(options.read))
+  return results.some((result) => result.type === 'text' && result.text.includes('env_command'))
+}
+
+const readSources = async (options: ReadOptions): Promise<ProjectSources | undefined> => {
+  const { home, diagnostics, read, isRaw, commandVariables } = options
+  const location = await locateProject(options)
   const { files, directory } = location
   if (files.length === 0) return undefined
   const unnamed = {
@@ -36,6 +82,7 @@ export const loadSources = async (
     relativePaths: new Set<string>(),
     read,
     diagnostics,
+    commandVariables,
   }
   const name = await findProjectName(options.name, files, unnamed)
   const variables = { ...location.variables, COMPOSE_PROJECT_NAME: name }

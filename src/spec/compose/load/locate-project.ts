@@ -3,6 +3,7 @@
 
 import { basename, dirname, join, resolve } from 'node:path'
 import type { Diagnostics } from '../../yaml/config-error.ts'
+import type { CommandVariables } from './command-variables.ts'
 import type { VariableInputs } from './env-files.ts'
 import type { FileReader } from './file-reader.ts'
 import { isRemoteFile, REMOTE_FILE, resolveFile } from './load-context.ts'
@@ -23,7 +24,10 @@ export type LocateOptions = {
   diagnostics: Diagnostics
 }
 
-type LocateContext = LocateOptions & { read: FileReader }
+type LocateContext = LocateOptions & {
+  read: FileReader
+  commandVariables?: CommandVariables | undefined
+}
 
 export type ProjectLocation = {
   /** Absolute paths, or `STDIN_FILE`. Empty if no Compose file was found. */

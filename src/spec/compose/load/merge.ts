@@ -19,7 +19,7 @@ type Merge = (base: SourceNode, override: SourceNode, path: KeyPath) => SourceNo
  * other value is replaced. `MERGE_RULES` has the exceptions.
  */
 export const mergeNodes: Merge = (base, override, path) => {
-  const rule = MERGE_RULES.get(toPattern(path))
+  const rule = MERGE_RULES.get(path.join('.')) ?? MERGE_RULES.get(toPattern(path))
   if (rule === replace || base.value === null) return override
   if (override.value === null) return base
   return (rule ?? mergeByType)(base, override, path)
@@ -184,4 +184,5 @@ const MERGE_RULES = new Map<string, Merge>([
   ['services.*.logging', mergeLogging],
   ['services.*.ulimits.*', replace],
   ['services.*.x-serfnode.ingress', mergeRoutes],
+  ['x-serfnode.env_command', replace],
 ])

@@ -5,6 +5,7 @@ import { asMapping, type KeyPath } from '../compose-value.ts'
 import type { ComposeProject, ComposeService } from '../model.ts'
 import { locateFinding, type ParseContext } from '../parse/context.ts'
 import { assembleProject, parseServices } from '../parse-project.ts'
+import { findPlaceholder } from './command-variables.ts'
 import { collectIncludedVariables } from './include.ts'
 import { resolveFile } from './load-context.ts'
 import { loadSources, type ProjectSources, type SourceOptions } from './load-sources.ts'
@@ -54,6 +55,8 @@ export type ProjectSource = ProjectLocation & {
   includedVariables: Readonly<Record<string, Variables>>
   /** By service, in the order of its `env_file`. */
   envFileUses: ReadonlyMap<string, readonly EnvFileUse[]>
+  /** The project has an `env_command`, whose variables are missing. */
+  skippedEnvCommand?: true
   /** Where a value, or its key, was written. */
   locate(path: KeyPath, part?: 'key' | 'value'): SourceLocation
   /** The value as the files have it, merged but not parsed. */
@@ -90,6 +93,7 @@ export const openProject = async (
     relativePaths: sources.context.relativePaths,
     includedVariables: collectIncludedVariables(root),
     envFileUses,
+    ...(findPlaceholder(sources.context.commandVariables) && { skippedEnvCommand: true }),
     locate: context.locate,
     nodeAt: (path) => path.reduce<SourceNode | undefined>(childOf, root),
   }

@@ -30,10 +30,10 @@ export const isSettingOn = (variables: Variables, name: string): boolean =>
 export const withEnvFiles = async (
   variables: Variables,
   files: readonly string[],
-  { read, diagnostics, inputs }: EnvFileContext,
+  { read, diagnostics, inputs, commandVariables }: EnvFileContext,
 ): Promise<Variables> => {
   const added = new Map<string, string>()
-  const options = { lookup: lookUpIn(variables), diagnostics, inputs }
+  const options = { lookup: lookUpIn(variables), diagnostics, inputs, commandVariables }
   for (const file of files) {
     const result = await read(file)
     if (result.type !== 'text') diagnostics.problem({ file, message: result.problem })

@@ -64,7 +64,7 @@ const readFiles = async (
   files: readonly ComposeEnvFile[],
   key: string,
   lookup: VariableLookup,
-  { read, report, diagnostics, onFile }: ServiceContext,
+  { read, report, diagnostics, onFile, commandVariables }: ServiceContext,
 ): Promise<Map<string, string>> => {
   const values = new Map<string, string>()
   for (const [index, { path, required, format }] of files.entries()) {
@@ -75,7 +75,7 @@ const readFiles = async (
     }
     const parse = format === 'raw' ? parseRawEnv : parseDotEnv
     const seen = new Map<string, VariableState>()
-    const options = { lookup: recordLookups(lookup, seen), diagnostics }
+    const options = { lookup: recordLookups(lookup, seen), diagnostics, commandVariables }
     const entries = [...parse(path, result.type === 'text' ? result.text : '', options, values)]
     for (const entry of entries) values.set(...entry)
     onFile?.({

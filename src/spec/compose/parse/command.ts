@@ -23,6 +23,18 @@ export const command: ValueParser<string[]> = {
   },
 }
 
+/** Unlike `command`, it refuses what only a shell could run: half a pipeline prints something else. */
+export const envCommand: ValueParser<string[]> = {
+  ...command,
+  read: (value) => {
+    const result = splitWords(scalarText(value) ?? '')
+    if ('operator' in result)
+      return report(value, `no shell runs it; for "${result.operator}" use ["sh", "-c", "..."]`)
+    const words = command.read(value)
+    return words?.[0] === '' ? report(value, 'the name of the program is empty') : words
+  },
+}
+
 type SplitResult = { words: string[]; operator?: string } | { problem: string }
 
 /** One piece of a word. Substitutions are not run, but they hold their content together. */

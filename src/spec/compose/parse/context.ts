@@ -41,7 +41,7 @@ export const locateFinding = (
 export const toYamlValue = (
   content: ComposeValue,
   root: KeyPath,
-  { locate, diagnostics }: ParseContext,
+  { locate, diagnostics }: Pick<ParseContext, 'locate' | 'diagnostics'>,
 ): YamlValue => {
   const places: Parameters<Locator>[] = []
   const place = <N extends object>(node: N, ...where: Parameters<Locator>): N =>

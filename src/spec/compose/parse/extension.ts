@@ -19,6 +19,7 @@ import type {
   ServiceExtension,
 } from '../model-parts.ts'
 import { projectBackup, serviceBackup } from './backup.ts'
+import { envCommand } from './command.ts'
 import type { ParseContext } from './context.ts'
 import { acmeDns, ingress } from './ingress.ts'
 import { members, primary } from './members.ts'
@@ -62,6 +63,7 @@ export const projectExtension = (context: ParseContext): ValueParser<ProjectExte
   struct<ProjectExtension>({
     ...commonFields,
     cluster: unlessBlank(clusterName),
+    env_command: envCommand,
     subnet_pool: subnetPool,
     handlers: handlers(context),
     alerts,

@@ -24,6 +24,7 @@ const ROUTE_KEYS = ROUTE_KEY_LIST.map(
 const SAMPLES: Record<string, unknown[]> = parse(`
 top level:
   - cluster: shop
+    env_command: sops decrypt secrets.env
     on_cut: majority
     subnet_pool: 10.99.0.0/16
     restart_unhealthy: { after: 30s, times: 10 }
@@ -39,6 +40,7 @@ top level:
       resolve_after: 2m
     acme_dns: { provider: cloudflare, environment: { TOKEN: a }, image: lego, resolvers: [192.0.2.1] }
   - alerts: { ${RECEIVERS.join(', ')} }
+  - env_command: [sops, decrypt, secrets.env]
   - { restart_unhealthy: never, acme_dns: { provider: exec, environment: [A=b] } }
 service:
   - on_cut: both

@@ -22,6 +22,23 @@ services:
     guide: ['Teams and CI', 'deploy/teams-and-ci.md'],
     rules: 'contexts.md',
   },
+  env_command: {
+    purpose: 'take variables from SOPS or a password manager',
+    meaning:
+      'A command whose output is read as an env file. It runs on the machine that deploys, in the project directory and without a shell, and only for commands that create containers.',
+    type: 'command, or a list of its words',
+    default: 'none',
+    example: `
+x-serfnode:
+  env_command: sops decrypt secrets.env
+services:
+  web:
+    image: my_web
+    environment:
+      DB_PASSWORD: \${DB_PASSWORD:?}`,
+    guide: ['Files and secrets', 'deploy/files-and-secrets.md'],
+    rules: 'compose-files.md',
+  },
   on_cut: {
     purpose: 'keep a service from running on both sides of a partition',
     meaning:
