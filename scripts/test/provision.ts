@@ -7,6 +7,7 @@ import { type BuildContext, EXAMPLES, ensureExample } from '../setup/example.ts'
 import { ensureImage } from '../setup/image.ts'
 import { ensureNewestEngine } from '../setup/newest-engine.ts'
 import { ensurePebble } from '../setup/pebble.ts'
+import { ensureShellcheck } from '../setup/shellcheck.ts'
 import { ensureVm } from '../setup/vm.ts'
 import type { Need } from './declaration.ts'
 
@@ -23,6 +24,8 @@ export const provide = async (
   if (need === 'python3' || need === 'openssl' || need === 'curl')
     await ensureAptProgram(need, context.steps, signal)
   if (isCondaProgram(need)) await ensureProgram(need, context.steps, signal)
+  // It checks the commands of a workflow only if it finds ShellCheck.
+  if (need === 'actionlint') await ensureShellcheck(context.steps, signal)
   if (need === 'compose') await ensureCompose(context.steps, signal)
   if (need === 'newest-engine') await ensureNewestEngine(context, signal)
   if (need === 'certutil') await ensureAptProgram(need, context.steps, signal)

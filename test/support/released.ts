@@ -61,6 +61,8 @@ export const buildRelease = async (commit: string, image: string): Promise<Relea
     await mkdir(join(root, 'dist/page'), { recursive: true })
     // 1.9.4 and older have no recipes.
     await mkdir(join(root, 'recipes'), { recursive: true })
+    // Versions before 1.16.0 have no workflows.
+    await mkdir(join(root, 'workflows'), { recursive: true })
     // 1.1.0 and older lack this file.
     await appendFile(join(root, 'dist/THIRD-PARTY-LICENSES'), '')
     const control = { note: () => {}, signal: AbortSignal.timeout(STEP_MS) }

@@ -16,7 +16,7 @@ const DOC_DIR = 'rootfs/usr/share/doc'
 const LICENSES = ['LICENSE', 'dist/THIRD-PARTY-LICENSES']
 
 const isNonExecutable = (name: string): boolean =>
-  /\/down$|\.cjs$|Dockerfile$|\/(templates|recipes|page|doc)\//.test(name)
+  /\/down$|\.cjs$|Dockerfile$|\/(templates|recipes|workflows|page|doc)\//.test(name)
 
 const isBundle = (file: string): boolean =>
   file.endsWith('.cjs') && Object.hasOwn(BUNDLES, file.replace(/(\.bundle)?\.cjs$/, ''))
@@ -34,6 +34,7 @@ export const listImageFiles = async (root: string): Promise<ImageFile[]> => {
     ['dist/page', 'rootfs/usr/lib/serfnode/dist/page'],
     ['templates', 'rootfs/usr/lib/serfnode/templates'],
     ['recipes', 'rootfs/usr/lib/serfnode/recipes'],
+    ['workflows', 'rootfs/usr/lib/serfnode/workflows'],
   ]
   const folderFiles = folders.map(async ([from, to]) => {
     const files = (await listFiles(join(root, from))).filter((file) => !isFromFinder(file))

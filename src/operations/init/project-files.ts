@@ -1,4 +1,4 @@
-// Copies the folders that ship with Serfnode, `templates/` and those of `recipes/`, into a project.
+// Copies the folders that ship with Serfnode, `templates/`, `recipes/` and `workflows/`, into a project.
 
 import { lstat, mkdir, readFile, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'

@@ -19,6 +19,7 @@ const INPUTS = [
   'image/rootfs/me',
   'recipes/postgres/compose.yaml',
   'templates/Dockerfile',
+  'workflows/github.yml',
 ]
 
 /** Of an installation in a new folder. */

@@ -105,6 +105,7 @@ describe('the variables of env_command', () => {
 describe('which commands run env_command', () => {
   const RUNNING = [
     'up',
+    'serfnode up',
     'compose up -d',
     'compose create',
     'compose run web',

@@ -2,15 +2,21 @@ import { join, relative, resolve } from 'node:path'
 import { CommandError } from '../../../lib/command-error.ts'
 import { addRecipe } from '../../../operations/init/add-recipe.ts'
 import {
+  addWorkflow,
+  type CiService,
+  WORKFLOW_FILES,
+} from '../../../operations/init/add-workflow.ts'
+import {
   findExisting,
   findInstalledFolder,
   readProjectFiles,
   writeProjectFiles,
 } from '../../../operations/init/project-files.ts'
+import { chooseFolder } from '../../../operations/project/find-project.ts'
 import { serfnodeSchema } from '../../../spec/node-file/serfnode-yml.ts'
 import { argument, type CommandContext, defineCommand, option } from '../../command.ts'
 
-type InitCommandOptions = { dir?: string; recipe?: string }
+type InitCommandOptions = { dir?: string; recipe?: string; ci?: CiService }
 
 /**
  * The template's first line points editors to this file. It is generated, so it is never outdated.
@@ -18,7 +24,8 @@ type InitCommandOptions = { dir?: string; recipe?: string }
 const SCHEMA_FILE = 'serfnode.schema.json'
 
 export const init = defineCommand<InitCommandOptions>({
-  summary: 'create a small, commented node project, or add a replicated database to a project',
+  summary:
+    'create a small, commented node project, or add a database or a CI workflow to a project',
   description: 'Never overwrites a file: if one of the files exists, nothing is written.',
   arguments: [
     argument(
@@ -31,6 +38,12 @@ export const init = defineCommand<InitCommandOptions>({
       '--recipe <name>',
       'write a replicated database for a Compose project, postgres or mariadb, and add its passwords to .env',
     ),
+    option(
+      '--ci <service>',
+      'write a workflow that deploys each push, and a preview of each pull request',
+    )
+      .choices(Object.keys(WORKFLOW_FILES))
+      .conflicts('recipe'),
   ],
   examples: [
     ['serfnode init my_node', 'write serfnode.yml and a Dockerfile into ./my_node'],
@@ -39,12 +52,13 @@ export const init = defineCommand<InitCommandOptions>({
       'the same, on a host that has only Docker',
     ],
     ['serfnode init --recipe postgres', 'write PostgreSQL for three hosts into ./postgres'],
+    ['serfnode init --ci github', 'in the root of a repository: deploy it with GitHub Actions'],
   ],
   runsIn: 'anywhere',
-  run: async ({ dir = '.', recipe }, context) => {
-    await (recipe === undefined
-      ? writeNodeProject(dir, context)
-      : writeRecipe(recipe, dir, context))
+  run: async ({ dir = '.', recipe, ci }, context) => {
+    if (ci !== undefined) await writeWorkflow(ci, dir, context)
+    else if (recipe !== undefined) await writeRecipe(recipe, dir, context)
+    else await writeNodeProject(dir, context)
     return 0
   },
 })
@@ -85,4 +99,23 @@ const writeRecipe = async (name: string, dir: string, context: CommandContext): 
     `Your services reach the database as db. Its settings are in ${shown(name)}/compose.yaml.`,
   )
   out.line(`Then deploy${target === cwd ? '' : `, in ${dir}`}: serfnode up`)
+}
+
+const writeWorkflow = async (
+  ci: CiService,
+  dir: string,
+  context: CommandContext,
+): Promise<void> => {
+  const { out } = context
+  // Behind a symlink, `up` may name the project after either path.
+  const cwd = await chooseFolder({}, { ...context, cwd: resolve(context.cwd, dir) })
+  const { file, project, cluster, mergeInto } = await addWorkflow(ci, { ...context, cwd })
+  out.line(`${join(dir, file)}\n`)
+  if (mergeInto) out.line(`Move its content into ${join(dir, mergeInto)}, which was not changed.`)
+  out.line(
+    `It deploys the project ${project} to the cluster ${cluster}. For other names, edit its PROJECT and CLUSTER.`,
+  )
+  out.line('Set the variables that its first lines list.')
+  out.line('For previews, take the route from $SITE, and x-serfnode.cluster from $CLUSTER.')
+  out.line('See docs/deploy/teams-and-ci.md.')
 }

@@ -20,7 +20,7 @@ export const findProjectName = async (
   const given = requested || context.variables['COMPOSE_PROJECT_NAME']
   if (given) {
     const file = requested ? '--project-name' : 'COMPOSE_PROJECT_NAME'
-    if (normalize(given) !== given) report({ file }, `found "${given}", expected ${RULE}`)
+    if (toProjectName(given) !== given) report({ file }, `found "${given}", expected ${RULE}`)
     return given
   }
   // The files are loaded again once the name is known, and problems are reported then.
@@ -30,7 +30,7 @@ export const findProjectName = async (
     .flat()
     .map(({ root }) => childOf(root, 'name'))
     .findLast((node) => textOf(node) !== '')
-  const name = normalize(declared ? textOf(declared) : basename(context.directory))
+  const name = toProjectName(declared ? textOf(declared) : basename(context.directory))
   if (name === '' && declared) report(declared.at, `name: expected ${RULE}`)
   else if (name === '')
     report(
@@ -40,7 +40,7 @@ export const findProjectName = async (
   return name
 }
 
-const normalize = (name: string): string =>
+export const toProjectName = (name: string): string =>
   name
     .toLowerCase()
     .replace(/[^-_a-z0-9]/g, '')
