@@ -161,8 +161,16 @@ describe('which commands run env_command', () => {
   })
 
   test('config still finds the other mistakes', async (t) => {
-    const { cli } = await open(t, { web: `ports: ["\${PORT:?}:80"], mem_limit: much` })
+    const { cli } = await open(t, {
+      web: `ports: ["\${PORT:?}:80"], mem_limit: $M`,
+      env: { M: 'much' },
+    })
     assert.match((await cli('config')).stderr, /^\S+ services.web.mem_limit: found "much".*\n$/)
+  })
+
+  test('config still checks references', async (t) => {
+    const { cli } = await open(t, { web: 'secrets: [missing]' })
+    assert.match((await cli('config')).stderr, /services.web.secrets.*missing/)
   })
 
   test('a required variable in a name stays required, and nothing is run', async (t) => {
@@ -204,6 +212,11 @@ describe('up stops before it asks the engine, and quotes no output, if', () => {
     ],
     'a part of a value is not valid': [{ web: 'ports: [$PW]', output: 'PW=1:horse' }, /not valid/],
     'it names the project': [{ rest: `name: \${PW:-a}` }, FROM_COMMAND],
+    'it names the cluster': [{ command: `${PRINT}\n  cluster: \${PW:-}` }, FROM_COMMAND],
+    'it sets a setting that the shell has too': [
+      { output: 'PW=a\nCOMPOSE_ANSI=never', env: { COMPOSE_ANSI: 'never' } },
+      /a COMPOSE_ variable/,
+    ],
     'it names an include': [{ rest: `include: ["\${PW:-sub/keep}"]` }, FROM_COMMAND],
     'it names a mount': [{ web: `volumes: ["/\${PW:-a}:/data"]` }, FROM_COMMAND],
     'it names the file of a secret': [{ rest: `secrets: {a: {file: "\${PW:-a}"}}` }, FROM_COMMAND],
