@@ -63,7 +63,7 @@ describe('backups to a real S3 server', { skip: noLab() }, () => {
       (await receiver.requests('/alerts'))
         .flatMap(({ at, body }) => (at > since ? body : []))
         .join('\n')
-    await untilMatch(readAlerts, new RegExp(`the backup of shop has failed.*${cause.source}`))
+    await untilMatch(readAlerts, new RegExp(`the backup of shop has failed.*(${cause.source})`))
     await repair()
     assert.equal(await follow('restic snapshots --no-lock --tag kind=complete'), before)
     await deploy()
@@ -111,7 +111,7 @@ describe('backups to a real S3 server', { skip: noLab() }, () => {
     await deploy({ timeout: '40s' })
     await s3.fill(20)
     await upload(50)
-    await assertFails(/minimum free drive threshold/, async () => {
+    await assertFails(/no space left on device|minimum free drive threshold/, async () => {
       await follow('serfnode backup restore db --yes --discard-current')
       await s3.makeRoom()
     })

@@ -50,7 +50,7 @@ export const backupLs = defineCommand<ProjectOptions & { json?: boolean }>({
   runsIn: 'anywhere',
   run: async ({ json, ...options }, context) => {
     const { out, err } = context
-    const project = await requireProject(options, context, 'backup ls')
+    const project = await requireProject(options, context, 'backup ls', { runsEnvCommand: true })
     const worker = await openWorker(
       await requireBackupSettings(project),
       await requireHost(context),
@@ -68,7 +68,7 @@ export const backupLs = defineCommand<ProjectOptions & { json?: boolean }>({
 export const backupNow = defineCommand<ProjectOptions & { detach?: boolean }>({
   summary: 'take an off-site backup now',
   description:
-    'Runs the job that up has deployed, with the settings of that up, and waits for it. It fails unless the backup is complete. The backup goes on if you close the command.',
+    'Runs the job that up has deployed, with the settings of that up, and waits for it. It fails unless the backup is complete. The backup goes on if you close the command. To follow its progress: serfnode logs -f serfnode-backup',
   arguments: [],
   options: [option('-d, --detach', 'do not wait for it'), ...projectOptions()],
   examples: [['serfnode backup now', 'before a risky update']],
@@ -109,7 +109,9 @@ export const backupRestore = defineCommand<
   ],
   runsIn: 'anywhere',
   run: async ({ yes, service, from, discardCurrent = false, ...options }, context) => {
-    const project = await requireProject(options, context, 'backup restore')
+    const project = await requireProject(options, context, 'backup restore', {
+      runsEnvCommand: true,
+    })
     const consent = askUnless(yes, `${commandPrefix(context)} ${context.argv.join(' ')}`, context)
     await restoreBackup(project, { service, from, discardCurrent }, consent, context)
     return 0

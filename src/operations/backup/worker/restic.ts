@@ -4,8 +4,10 @@ import type { Readable, Writable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import * as v from 'valibot'
 import { SerfnodeError } from '../../../lib/errors.ts'
+import { printable } from '../../../lib/terminal/printable.ts'
 import { deadlineSignal } from '../../../lib/time.ts'
 import type { BackupSettings } from '../../../spec/service/backup.ts'
+import type { OperationContext } from '../../context.ts'
 import { type ResticSnapshot, ResticSnapshotSchema } from '../backup-catalog.ts'
 
 /** A failure of restic or of the storage, as opposed to one of the data's source. */
@@ -22,6 +24,8 @@ const MAX_ERROR_LENGTH = 4_000
 const HOST = 'serfnode'
 /** restic would take a closed pipe for the end of the data. So this command fails unless a line follows on another. */
 const FEEDER = ['sh', '-c', 'cat <&3 && read -r _ <&4']
+
+const RETRY = /retrying after/
 
 const FAILURES: Readonly<Record<number, [ResticError['code'], string]>> = {
   10: ['no-repository', 'there is no repository at the address in x-serfnode.backup.to'],
@@ -73,7 +77,7 @@ export type Restic = ReturnType<typeof openRestic>
 export const openRestic = (
   access: Access,
   stop: AbortSignal,
-  env: NodeJS.ProcessEnv = process.env,
+  { env, err }: Pick<OperationContext, 'env' | 'err'>,
 ) => {
   const start = (args: readonly string[], signal = stop) => {
     signal.throwIfAborted()
@@ -83,6 +87,9 @@ export const openRestic = (
     })
     let errors = ''
     child.stderr?.setEncoding('utf8').on('data', (data: string) => {
+      // It tries again for a long time, so the log says early what it waits for.
+      if (RETRY.test(data) && !RETRY.test(errors))
+        err.line(printable(`restic tries again: ${explainResticOutput(data, access)}`))
       errors = `${errors}${data}`.slice(-MAX_ERROR_LENGTH)
     })
     const end = (): void => {

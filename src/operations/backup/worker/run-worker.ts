@@ -51,7 +51,7 @@ const openContext = async (
   for (const [name, content] of Object.entries(settings.secrets))
     await writeFile(join(SECRETS_FOLDER, basename(name)), content, { mode: 0o600 })
   const signal = deadlineSignal(settings.timeout, context.signal)
-  return { ...context, signal, settings, restic: openRestic(settings, signal, context.env) }
+  return { ...context, signal, settings, restic: openRestic(settings, signal, context) }
 }
 
 /** Resolves to the exit code. */
