@@ -1,9 +1,8 @@
 // Runs the worker in a helper container of a host, so that no data passes through the command's machine.
-import { createInterface } from 'node:readline'
-import { Readable } from 'node:stream'
 import * as v from 'valibot'
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
+import { jsonLines } from '../../drivers/docker/transport/json-lines.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { printable, printableLines } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
@@ -68,8 +67,8 @@ export const openWorker = async (
     try {
       const message: WorkerMessage = { action, request, settings, prefix: commandPrefix(context) }
       helper.input.write(`${JSON.stringify(message)}\n`)
-      for await (const text of createInterface({ input: Readable.from(helper.output) })) {
-        const line = v.parse(WorkerLineSchema, JSON.parse(text))
+      for await (const json of jsonLines(helper.output, 'read the answer of the backup image')) {
+        const line = v.parse(WorkerLineSchema, json)
         if (line.type === 'result') return v.parse(WORKER_RESULTS[action], line.result)
         if (line.type === 'error') throw new CommandError('failed', line.text, { hint: line.hint })
         err.write(printableLines(line.text))

@@ -51,8 +51,9 @@ export const restoreBackup = async (
     await consent(describeConsequence(plan, describeBackup(backup), request))
   err.line(printable(`restoring ${plan.items.join(', ')} from ${describeBackup(backup)}`))
 
-  // Volumes need no such check: an import changes nothing until all of it has arrived.
-  const parts = [...plan.paths, ...plan.dumps]
+  // An import changes nothing until all has arrived. So volumes are read twice only to spare services a stop in vain.
+  const hasOutage = plan.stopped.length > 0
+  const parts = [...plan.paths, ...plan.dumps, ...(hasOutage && plan.volumes ? [plan.volumes] : [])]
   if (parts.length > 0) await worker('verify', { parts })
   await whileStopped({ ...request, project, host, worker, plan, context })
   const isServing =

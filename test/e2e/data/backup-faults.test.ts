@@ -183,7 +183,7 @@ describe('backups to a real S3 server', { skip: noLab() }, () => {
     await inWeb('echo kept >/uploads/latest')
     await assert.rejects(
       follow('serfnode backup restore web --yes --discard-current'),
-      /nothing was changed/,
+      /cannot be read back/,
     )
     await untilEqual(() => inWeb('cat /uploads/latest'), 'kept')
   })
