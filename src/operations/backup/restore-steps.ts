@@ -2,10 +2,12 @@
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../lib/command-error.ts'
+import { createProgress } from '../../lib/terminal/progress.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import { BACKUP_SERVICE } from '../../spec/service/backup.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import type { OperationContext } from '../context.ts'
+import { removeServices } from '../down/remove-services.ts'
 import type { UpOptions } from '../up/options.ts'
 import { upProject } from '../up/up-project.ts'
 import { describeGaps } from './backup-catalog.ts'
@@ -35,6 +37,12 @@ export const replaceAll = async (restore: Restore, onChange: () => void): Promis
     restore,
     plan.services.filter((name) => !absent.includes(name)),
   )
+  // A deployed service would stay bound to the removed host that had its folder.
+  const stranded = (await listDeployed(host, project.name)).flatMap(({ name }) =>
+    created.includes(name) && Object.hasOwn(project.services, name) ? name : [],
+  )
+  const progress = createProgress(context.err)
+  await removeServices(project.name, stranded, { host, progress, context }).finally(progress.done)
   if (volumes) {
     onChange()
     // The import needs only their constraints.

@@ -142,6 +142,8 @@ describe('backups to a real S3 server', { skip: noLab() }, () => {
   })
 
   test('of an earlier deployment outlast down -v, and those of the new, empty one', async () => {
+    // The lock of the interrupted backup would hold up retention for half an hour.
+    await follow('restic unlock --remove-all')
     const checksum = await inWeb('cat /uploads/* | cksum')
     const good = await backUp()
     const before = await list()
