@@ -32,6 +32,7 @@ const CURRENT_COMMANDS = {
   'host rm': async () => (await import('./commands/cluster/host-rm.ts')).hostRm,
   'host drain': async () => (await hostCommands()).hostDrain,
   'host undrain': async () => (await hostCommands()).hostUndrain,
+  'host reboot': async () => (await import('./commands/cluster/host-reboot.ts')).hostReboot,
   'host label': async () => (await hostCommands()).hostLabel,
   'host address': async () => (await import('./commands/cluster/host-address.ts')).hostAddress,
   'host set': async () => (await import('./commands/cluster/host-settings.ts')).hostSet,

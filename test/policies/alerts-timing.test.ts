@@ -51,6 +51,7 @@ describe('an alert', () => {
       partition: 5,
       'node-stopped': 60,
       'host-degraded': 30,
+      'reboot-unfinished': 30,
       'disk-low': 0,
       'crash-loop': 10,
       'service-down': 30,

@@ -33,7 +33,7 @@ export const simulateAlerts = (
           if (endOf(attempt) <= now && inFlight.delete(attempt)) attempt.finish(attempt.error, now)
         const { deliveries, wakeAt } = advance(
           view,
-          () => [...diagnoseView(view), ...extraProblems],
+          () => [...diagnoseView(view, table.now()), ...extraProblems],
           now,
         )
         for (const delivery of deliveries) {

@@ -55,4 +55,4 @@ export const findProjectOptions = (
 
 /** These reconnect, or have logins of their own and work there to finish or undo. */
 export const survivesItsHost = (command: string): boolean =>
-  /^(open|forward|upgrade|leave|host (add|rm))$/.test(command)
+  /^(open|forward|upgrade|leave|host (add|rm|reboot))$/.test(command)

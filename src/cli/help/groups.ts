@@ -27,7 +27,7 @@ export const HELP_GROUPS: readonly HelpGroup[] = [
     rows: [
       [['host ls', 'host address', 'host label'], 'list the hosts; their addresses and labels'],
       [['host add', 'host rm', 'leave'], 'add servers; remove a dead one; uninstall one'],
-      [['host drain', 'host undrain'], 'move the replicas off a host; use it again'],
+      [['host drain', 'host undrain', 'host reboot'], 'empty a host; use it again; reboot in turn'],
       [['host set', 'host settings', 'upgrade'], 'configure all hosts; upgrade Serfnode on them'],
       [['host reset', 'host takeover'], 'make a clone a new host, or the old one'],
       [['rebalance', 'what-if'], 'spread the replicas; simulate a dead host'],

@@ -3,6 +3,7 @@
 
 import type { SshAddress } from '../../drivers/docker/endpoint/ssh-args.ts'
 import { CLUSTER_LABEL, LOGIN_LABEL } from '../../spec/compose/cluster-name.ts'
+import { isRebootLabel } from '../../spec/settings/reboot-labels.ts'
 import { UPGRADE_LABEL } from '../../spec/versions/upgrade-grace.ts'
 import type { HostView } from '../../views/placement-view.ts'
 import { parseLogin } from './ssh-logins.ts'
@@ -13,7 +14,9 @@ export const findRecordedLogin = ({ labels }: Pick<HostView, 'labels'>): SshAddr
 const OWN_LABELS = [CLUSTER_LABEL, LOGIN_LABEL, UPGRADE_LABEL]
 
 export const pickUserLabels = (labels: HostView['labels']): Record<string, string> =>
-  Object.fromEntries(Object.entries(labels).filter(([key]) => !OWN_LABELS.includes(key)))
+  Object.fromEntries(
+    Object.entries(labels).filter(([key]) => !OWN_LABELS.includes(key) && !isRebootLabel(key)),
+  )
 
 /** As `KEY=VALUE`. */
 export const listUserLabels = (labels: HostView['labels']): string[] =>

@@ -4,6 +4,7 @@ import type { EventSubject, ServiceEvent } from '../../events/bus/types.ts'
 import { runsProxy } from '../../scheduler/ingress/proxies.ts'
 import { isDown } from '../../scheduler/liveness.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
+import { isRebootLabel } from '../../spec/settings/reboot-labels.ts'
 import { UPGRADE_LABEL } from '../../spec/versions/upgrade-grace.ts'
 
 /** `addresses` is by member name. Drained hosts count only if there is no other. */
@@ -19,7 +20,11 @@ const listServingHosts = (
     const runs = liveness.get(id) === 'up' && !isSyncing ? runsProxy(state, id) : undefined
     if (isDown(liveness.get(id)) || !(runs ?? known)) return []
     const spec = state.hostSpecs.get(id)
-    const { [UPGRADE_LABEL]: _, ...labels } = spec?.labels ?? {}
+    const labels = Object.fromEntries(
+      Object.entries(spec?.labels ?? {}).filter(
+        ([key]) => key !== UPGRADE_LABEL && !isRebootLabel(key),
+      ),
+    )
     return {
       isDrained: spec?.isDrained,
       subject: { id: name, host: name, ...(address && { address }), labels },

@@ -32,6 +32,8 @@ export type StopOptions = {
   timeoutS?: number | undefined
   /** Stops a member even if its service needs it. */
   allowOutage?: boolean | undefined
+  /** The caller takes the last copies itself. */
+  skipsCopies?: boolean | undefined
   onDone?: ((target: ReplicaTarget) => void) | undefined
 }
 
@@ -44,7 +46,7 @@ const { SIGINT, SIGQUIT, SIGTERM, SIGKILL } = constants.signals
 export const stopReplicas = async (
   control: ReplicaControl,
   targets: readonly ReplicaTarget[],
-  { timeoutS, allowOutage, onDone }: StopOptions = {},
+  { timeoutS, allowOutage, skipsCopies, onDone }: StopOptions = {},
 ): Promise<ReplicaProblem[]> => {
   const problems: ReplicaProblem[] = []
   const stop = { action: 'shutdown', timeoutS } as const
@@ -68,7 +70,7 @@ export const stopReplicas = async (
   const stopped = withoutProblems(targets, problems).map(({ project, service }) =>
     toServiceKey(project, service),
   )
-  if (local && placement)
+  if (local && placement && !skipsCopies)
     await takeLastCopies(
       { local, placement },
       ({ services }) => services.some((key) => stopped.includes(key)),

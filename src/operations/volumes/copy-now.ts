@@ -1,4 +1,4 @@
-// Standby copies on request: `volume copy`, and the last copy of `stop`, `down` and `host drain`.
+// Standby copies on request: `volume copy`, and the last copy of `stop`, `down`, `host drain` and `host reboot`.
 
 import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../lib/command-error.ts'
@@ -72,6 +72,17 @@ export const copyNow = async (
       hint: 'it gets one when it runs with x-serfnode.standby on a volume; see docs/data/standby.md',
     })
   for (const standby of standbys) await requestCopy(cluster, standby, force, context)
+}
+
+/** Renews the copies of a host's volumes, and throws if one fails. One that no host can take is left out. */
+export const requireLastCopies = async (
+  cluster: VolumeCluster,
+  hostId: string,
+  context: OperationContext,
+): Promise<void> => {
+  for (const standby of listRenewed(cluster.placement))
+    if (standby.from === hostId && standby.to !== undefined)
+      await requestCopy(cluster, standby, undefined, context)
 }
 
 /** A failure is only a warning: the command has done its work, and the data is still on its host. */

@@ -6,7 +6,6 @@ import { hostName } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import { INGRESS_PROJECT } from '../../spec/ingress/system-project.ts'
 import { type AlertReceiver, listReceivers } from '../../spec/service/alert-receivers.ts'
-import { remainingUpgradeMs } from '../../spec/versions/upgrade-grace.ts'
 import type { ClusterProblem } from '../../views/diagnosis/problem.ts'
 import { rankActingHosts } from '../rank-acting-hosts.ts'
 import {
@@ -17,6 +16,7 @@ import {
 } from './alert-records.ts'
 import { readAlertSettings } from './alert-settings.ts'
 import { type AlertMemory, planAlerts, recordFailure } from './plan-alerts.ts'
+import { isPlanned, listReboots } from './planned-problems.ts'
 
 /** A request to make. A heartbeat has no message. */
 export type AlertDelivery = {
@@ -80,7 +80,7 @@ export const createAlerter = (table: Table) => {
         problems: problems.filter((problem) => concerns(problem, receiver)),
         records,
         canSee: (problem) => canSee(problem, view),
-        isPlanned: (problem) => isCausedByUpgrade(problem, view, table.now()),
+        isPlanned: (problem) => isPlanned(problem, view, table.now()),
         rank,
         peerSentAt: state.peerSentAt,
         resolveAfterMs: receiver.periodMs,
@@ -107,20 +107,13 @@ export const createAlerter = (table: Table) => {
       states.set(receiver.id, state)
       return (receiver.format === 'heartbeat' ? advanceHeartbeat : advanceAlerts)(receiver, state)
     })
-    return { deliveries, wakeAt: Math.min(...wakeTimes) }
+    const rebootEnds = listReboots(view, table.now()).map(({ remainingMs }) => now + remainingMs)
+    return { deliveries, wakeAt: Math.min(...wakeTimes, ...rebootEnds) }
   }
 }
 
 const concerns = ({ project }: ClusterProblem, { projects }: AlertReceiver): boolean =>
   !project || project === INGRESS_PROJECT || projects.includes(project)
-
-const isCausedByUpgrade = (
-  { kind, host = '' }: ClusterProblem,
-  { state }: ClusterView,
-  unixMs: number,
-): boolean =>
-  (kind === 'node-stopped' || kind === 'host-lost') &&
-  remainingUpgradeMs(state.hostSpecs.get(host)?.labels, unixMs) > 0
 
 /** No all-clear comes from a minority, or for the disk, links or proxy of a host that is away. */
 const canSee = ({ kind, host = '' }: ClusterProblem, { liveness }: ClusterView): boolean => {

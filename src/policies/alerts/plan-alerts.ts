@@ -10,6 +10,8 @@ type Episode = {
   /** For how long it was a cause before `since`, so that one which comes and goes adds up. */
   earlierMs: number
   wasSymptom: boolean
+  /** The time for which it is planned does not count towards its delay. */
+  isPlanned?: boolean | undefined
   criticalSince?: number | undefined
   /** What is expected of its takeovers, and since when. */
   forecast?: { key: string; since: number } | undefined
@@ -129,15 +131,16 @@ const trackEpisodes = (previous: AlertMemory, input: AlertInput): AlertMemory =>
       failures?.after === records.get(id)?.sentAt &&
       (!firing.has(id) || (role === 'absent') === (last.role === 'absent'))
     const isAbandoned = last.role === 'absent' && failures && failures.count >= MAX_ATTEMPTS
-    const key = `${toForecast(causes.get(id))}`
+    const cause = causes.get(id)
+    const key = `${toForecast(cause)}`
     return {
       role,
+      isPlanned: cause && input.isPlanned?.(cause),
       forecast: last.forecast?.key === key ? last.forecast : { key, since: now },
-      since: role === last.role ? last.since : now,
-      earlierMs: firing.has(id) ? 0 : last.earlierMs + endedMs,
+      since: role === last.role && !last.isPlanned ? last.since : now,
+      earlierMs: firing.has(id) || last.isPlanned ? 0 : last.earlierMs + endedMs,
       wasSymptom: role === 'symptom' || (role === 'cause' && last.wasSymptom),
-      criticalSince:
-        causes.get(id)?.severity === 'critical' ? (last.criticalSince ?? now) : undefined,
+      criticalSince: cause?.severity === 'critical' ? (last.criticalSince ?? now) : undefined,
       failures: isSameMessage ? failures : undefined,
       abandonedAlert: isAbandoned ? failures.after : last.abandonedAlert,
     }
@@ -158,7 +161,7 @@ const findNextMessage = (
 ): { at: number; message: AlertRecord } | undefined => {
   const { clock: sentAt } = input
   const [problem, last] = [input.problems.find((each) => each.id === id), input.records.get(id)]
-  if (problem && input.isPlanned?.(problem)) return undefined
+  if (episode.isPlanned) return undefined
   const announced = toForecast(problem)
   const news = { sentAt, ...(announced && { announced }) }
   if (last?.status !== 'firing' || (problem && episode.abandonedAlert === last.sentAt)) {

@@ -1,5 +1,6 @@
 import type { NextStep } from '../../lib/steps.ts'
 import { ADD_HOST_AGAIN } from '../../scheduler/fencing.ts'
+import { isRebootOverdue, listStoppedForReboot } from '../../spec/settings/reboot-labels.ts'
 import type { HostView } from '../placement-view.ts'
 import { listOverloads } from '../text/machines.ts'
 import {
@@ -11,8 +12,8 @@ import {
 } from './problem.ts'
 import { isHostReporting } from './replica-diagnosis.ts'
 
-export const findHostFaults = ({ placement, members }: DiagnosisInput): LinkedFault[] => {
-  const hosts = placement.hosts.filter((host) => !isAwayByPlan(host))
+export const findHostFaults = ({ placement, members, clock }: DiagnosisInput): LinkedFault[] => {
+  const hosts = placement.hosts.filter((host) => !isAwayByPlan(host, clock))
   const isNodeStopped = ({ member }: HostView): boolean =>
     members.some(({ id, status }) => id === member && (status === 'left' || status === 'leaving'))
   const reachable = hosts.filter(isHostReporting)
@@ -25,6 +26,7 @@ export const findHostFaults = ({ placement, members }: DiagnosisInput): LinkedFa
     ...lost.map((host) => ({ ...toLoss(host), causes: minority.map(({ id }) => id) })),
     ...absent.filter(isNodeStopped).map(toStoppedNode),
     ...reachable.filter(({ state }) => state === 'degraded').map(toDegraded),
+    ...reachable.filter(({ labels }) => isRebootOverdue(labels, clock)).map(toUnfinishedReboot),
     ...findBrokenLinks(reachable),
     ...reachable.filter(({ disk_warnings }) => disk_warnings?.length).map(toLowDisk),
   ]
@@ -49,7 +51,8 @@ export const adviseRemoval = (
 }
 
 /** A host is drained so that it can be switched off, or its engine updated. */
-const isAwayByPlan = ({ left, drained }: HostView): boolean => Boolean(left || drained)
+const isAwayByPlan = ({ left, drained, labels }: HostView, clock: number): boolean =>
+  Boolean(left || (drained && !isRebootOverdue(labels, clock)))
 
 const names = (hosts: readonly HostView[]): string => joinWords(hosts.map(({ name }) => name))
 
@@ -95,6 +98,24 @@ const toDegraded = (host: HostView): LinkedFault => ({
   kind: 'host-degraded',
   summary: `${host.name} is degraded`,
   detail: host.warnings[0],
+})
+
+export const describeUnfinishedReboot = ({ labels }: HostView): string => {
+  const stopped = listStoppedForReboot(labels)
+  return `it stays drained${stopped.length > 0 ? `, with ${joinWords(stopped)} stopped` : ''}`
+}
+
+/** Nothing else would report its services, since they count as stopped by a user. */
+const toUnfinishedReboot = (host: HostView): LinkedFault => ({
+  ...about(host),
+  id: `reboot/${host.id}`,
+  kind: 'reboot-unfinished',
+  summary: `the reboot of ${host.name} is not finished`,
+  detail: describeUnfinishedReboot(host),
+  steps: [
+    { text: 'repeat the command that began it' },
+    { text: 'or put the host back into service', command: 'serfnode host reboot --cancel' },
+  ],
 })
 
 const toLowDisk = (host: HostView): LinkedFault => ({

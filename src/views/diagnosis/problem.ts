@@ -10,6 +10,7 @@ export type ProblemKind =
   | 'host-lost'
   | 'node-stopped'
   | 'host-degraded'
+  | 'reboot-unfinished'
   | 'disk-low'
   | 'service-down'
   | 'service-degraded'

@@ -19,8 +19,8 @@ import { keepLatestCopy } from './steps.ts'
 const standby = { every: '6h', host: 'h2', failover: { max_loss: '12h', after: '2m' } }
 
 const [DRAIN = [], STOP = [], START = [], UNDRAIN = []] = snippet(
-  'operate/reboot.md',
-  'Reboot without losing a write',
+  'reference/reboots.md',
+  'By hand',
   'sh',
 )
   .split('\n')
@@ -68,8 +68,8 @@ describe('planned work on three hosts, with PostgreSQL under a writer', { skip: 
     await renewed
   })
 
-  test("the guide's steps for a reboot lose no row", async () => {
-    const advice = snippet('operate/reboot.md', 'Reboot without losing a write', 'text')
+  test("the manual's steps for a reboot by hand lose no row", async () => {
+    const advice = snippet('reference/reboots.md', 'By hand', 'text')
     assert.match(
       await runForMessages(h3, ...DRAIN),
       new RegExp(`copied shop_pg to h2\\n${advice.trim().replace(/db$/, 'pg')}`),
