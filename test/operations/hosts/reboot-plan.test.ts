@@ -6,7 +6,9 @@ import {
   describeTurns,
   listEffects,
   listGlobalEffects,
+  listMoves,
   orderTurns,
+  type RebootEffect,
   type RebootTurn,
 } from '../../../src/operations/hosts/reboot/plan-reboot.ts'
 import { chooseHosts } from '../../../src/operations/hosts/reboot/reboot-hosts.ts'
@@ -65,6 +67,20 @@ describe('the plan of a reboot', () => {
     assert.deepEqual(await planH1(failover), ['shop/db pauses while it moves to h2'])
     assert.deepEqual(await planH1(failover, 2), stop)
     assert.deepEqual(await planH1({ db: withStandby() }), stop)
+  })
+
+  test('keeps an announced move, and adds that of data which has arrived since', () => {
+    const effect = (type: 'move' | 'stop', service: string): RebootEffect => ({
+      type,
+      service,
+      to: 'h2',
+    })
+    const announced = [effect('move', 'kept'), effect('move', 'gone'), effect('stop', 'stays')]
+    const current = [effect('stop', 'kept'), effect('stop', 'stays'), effect('move', 'arrived')]
+    assert.deepEqual(listMoves(announced, current), [
+      { service: 'kept', to: 'h2' },
+      { service: 'arrived', to: 'h2' },
+    ])
   })
 
   test('says that data moves twice, and that the command ends with its own machine', () => {

@@ -60,6 +60,16 @@ export const listEffects = (drained: PlacementView, hostId: string): RebootEffec
   return [...new Map(effects.map((effect) => [effect.service, effect])).values()]
 }
 
+/** A move that was announced is tried in any case: just after a reboot, an obstacle may be outdated. */
+export const listMoves = (announced: readonly RebootEffect[], current: readonly RebootEffect[]) =>
+  current.flatMap((effect) => {
+    const { service } = effect
+    const moves = [effect, ...announced].some(
+      (each) => each.type === 'move' && each.service === service,
+    )
+    return moves && 'to' in effect ? { service, to: effect.to } : []
+  })
+
 /** A drain removes the replicas of global services, so `listEffects` does not see those that pause. */
 export const listGlobalEffects = (placement: PlacementView, hostId: string): RebootEffect[] => {
   const replicas = listActiveReplicas(placement).filter(({ only }) => only !== undefined)

@@ -22,7 +22,13 @@ import { serviceOf } from '../bound-to-host.ts'
 import { followMoves, hostPath } from '../follow-moves.ts'
 import { findTrouble } from './find-trouble.ts'
 import { readBootId, sendReboot } from './host-shell.ts'
-import { isJobReplica, listActiveReplicas, listEffects, type RebootTurn } from './plan-reboot.ts'
+import {
+  isJobReplica,
+  listActiveReplicas,
+  listEffects,
+  listMoves,
+  type RebootTurn,
+} from './plan-reboot.ts'
 import type { RebootSession } from './reboot-session.ts'
 
 const openCluster = async (session: RebootSession) => {
@@ -59,7 +65,8 @@ const isRebootDue = async (host: HostView, session: RebootSession): Promise<bool
   return true
 }
 
-const takeOutAndReboot = async ({ host, isOwnMachine }: RebootTurn, session: RebootSession) => {
+const takeOutAndReboot = async (turn: RebootTurn, session: RebootSession) => {
+  const { host, isOwnMachine } = turn
   const { signal, err } = session.context
   const shell = await openShell(session, host.id)
   const current = await session.readHost(host.id)
@@ -69,7 +76,7 @@ const takeOutAndReboot = async ({ host, isOwnMachine }: RebootTurn, session: Reb
       const drained = current.state !== 'drained' && { [REBOOT_LABELS.drained]: 'true' }
       await session.label(host.id, { [REBOOT_LABELS.boot]: boot, ...drained })
       await drain(current, session)
-      await moveFailoverData(host, session)
+      await moveFailoverData(turn, session)
       await stopWithLastCopies(host, session)
     })
     await session.holdAlerts(host.id, session.timeout)
@@ -100,15 +107,15 @@ const drain = async ({ id, name, state }: HostView, session: RebootSession): Pro
 }
 
 /** Services that share a volume move together, so the effects are listed anew after each move. */
-const moveFailoverData = async ({ id }: HostView, session: RebootSession): Promise<void> => {
-  for (const tried = new Set<string>(); ; ) {
+const moveFailoverData = async ({ host, effects }: RebootTurn, session: RebootSession) => {
+  for (const tried: string[] = []; ; ) {
     const cluster = await openCluster(session)
-    const move = listEffects(cluster.placement, id).find(
-      ({ type, service }) => type === 'move' && !tried.has(service),
+    const move = listMoves(effects, listEffects(cluster.placement, host.id)).find(
+      ({ service }) => !tried.includes(service),
     )
-    if (move?.type !== 'move') return
-    tried.add(move.service)
-    await moveService(cluster, { service: move.service, from: id, to: move.to }, session.context)
+    if (!move) return
+    tried.push(move.service)
+    await moveService(cluster, { ...move, from: host.id }, session.context)
   }
 }
 
