@@ -20,7 +20,8 @@ export const commandOn = (
   host: LabHost,
   argv: readonly string[],
   env: Record<string, string> = {},
-): Promise<ProcessResult> => host.tryExec(cliCommand(argv, env))
+  timeoutMs?: number,
+): Promise<ProcessResult> => host.tryExec(cliCommand(argv, env), timeoutMs ? { timeoutMs } : {})
 
 /** Spawns the CLI on a host, where it runs until the host is switched off. */
 export const spawnCommand = async (
