@@ -16,7 +16,7 @@ import { simulate } from '../../../src/scheduler/simulate.ts'
 import type { ServiceSpec } from '../../../src/spec/service/service-spec.ts'
 import { REBOOT_LABELS } from '../../../src/spec/settings/reboot-labels.ts'
 import { UPGRADE_LABEL } from '../../../src/spec/versions/upgrade-grace.ts'
-import { toPlacementView } from '../../../src/views/placement-view.ts'
+import { type HostView, toPlacementView } from '../../../src/views/placement-view.ts'
 import { currentHost } from '../../cli/stocked-cluster.ts'
 import {
   FAILOVER,
@@ -32,8 +32,11 @@ const BEGUN = { labels: { [REBOOT_LABELS.boot]: 'boot/1' } }
 const STOPPED = { ready: false, status: { state: 'stopped' } }
 const at = (ms: number): string => new Date(NOW + ms).toISOString()
 
+const hostView = (name: string, changes: object = {}): HostView =>
+  placementWith({ hosts: [currentHost(name, changes)] }).hosts[0]!
+
 const turn = (name: string, changes: Partial<RebootTurn> = {}): RebootTurn => ({
-  ...{ host: currentHost(name), effects: [], isGateway: false, isOwnMachine: false },
+  ...{ host: hostView(name), effects: [], isGateway: false, isOwnMachine: false },
   ...changes,
 })
 
@@ -135,7 +138,7 @@ describe('the plan of a reboot', () => {
       turn('gateway', { isGateway: true }),
       turn('data', { effects: [{ type: 'move', service: 'shop/db', to: 'plain' }] }),
       turn('plain'),
-      turn('begun', { host: currentHost('begun', BEGUN), isOwnMachine: true }),
+      turn('begun', { host: hostView('begun', BEGUN), isOwnMachine: true }),
     ]
     const names = orderTurns(turns).map(({ host }) => host.name)
     assert.deepEqual(names, ['begun', 'plain', 'data', 'gateway', 'own'])
@@ -197,6 +200,7 @@ describe('no host is rebooted', () => {
     assert.equal(trouble({}, { moves: [transfer({ phase: 'copying' })] }), 'data is being moved')
     assert.equal(trouble({}, { standbys: [transfer({ error: 'full' })] }), `${lacking}: full`)
     assert.equal(trouble({ problems }, { standbys }), lacking)
+    assert.equal(trouble({ problems: [{ id: 'disk/h1' }] }, { standbys }), undefined)
     assert.equal(trouble({}, { standbys, moves: [transfer({ phase: 'done' })] }), undefined)
     assert.equal(trouble({}, { standbys: [transfer({ to: undefined })] }), undefined)
     assert.equal(trouble({ replicas: [] }, { standbys: [transfer()] }), undefined)
