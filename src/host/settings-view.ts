@@ -6,6 +6,7 @@ import {
   readHostSettings,
   toSettingsStatuses,
 } from '../scheduler/host-settings.ts'
+import { isImageCleanupOn } from '../scheduler/images/image-cleanup.ts'
 import { describeFloating, findFloatingClaim } from '../scheduler/ingress/floating-address.ts'
 import { findCertificatesEnd } from '../scheduler/ingress/kept-certificates.ts'
 import { type HostProxy, listProxies } from '../scheduler/ingress/proxies.ts'
@@ -36,6 +37,7 @@ export const toSettingsView = (table: Table, view: ClusterView): ApiBody<'HostSe
       ...ofNodes,
       ...readIngressTexts(table),
       ...(missing_variables && { missing_variables }),
+      ...(!isImageCleanupOn(table) && { image_cleanup: 'off' }),
     },
     hosts: toSettingsStatuses(view, ofNodes),
     ...(certificates_until && { certificates_until }),

@@ -12,6 +12,7 @@ import { isApiToken } from '../spec/settings/api-settings.ts'
 import {
   HOST_SETTING_NAMES,
   type HostSettings,
+  IMAGE_CLEANUP,
   INGRESS_SETTING_NAMES,
   listHostPorts,
   MISSING_VARIABLES,
@@ -62,7 +63,7 @@ export const planHostSettings = async (
     (name) => !STORED_SETTING_NAMES.some((each) => each === name),
   )
   if (unknown !== undefined) {
-    const message = `there is no setting ${unknown.slice(0, 40)}; there are: ${[...STORED_SETTING_NAMES, ...INGRESS_SETTING_NAMES, MISSING_VARIABLES].join(', ')}`
+    const message = `there is no setting ${unknown.slice(0, 40)}; there are: ${[...STORED_SETTING_NAMES, ...INGRESS_SETTING_NAMES, MISSING_VARIABLES, IMAGE_CLEANUP].join(', ')}`
     throw new SchedulerError('payload', message)
   }
   const entries = Object.entries({ ...current, ...changes }).filter(([, value]) => value !== '')

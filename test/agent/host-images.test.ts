@@ -16,7 +16,7 @@ test('a host without the records of any project, which may be lost, gives up no 
   }
   const sim = createSimulation(1)
   const removedAfterPass = async (): Promise<string[]> => {
-    const table = { index: () => '1', records: () => [] }
+    const table = { index: () => '1', records: () => [], get: () => undefined }
     const parts = { docker, table, remoteEngines: () => [], log: recordingLogger() }
     const images = await openHostImages(parts as never)
     images.update(sim.host('h1').view!)

@@ -14,6 +14,7 @@ import { watchDisks } from '../../runtime/health/watch-disks.ts'
 import { watchEngine } from '../../runtime/health/watch-engine.ts'
 import type { Routing } from '../../runtime/networks/replica-networks.ts'
 import { probeAddresses } from '../../runtime/replicas/readiness.ts'
+import { isImageCleanupOn } from '../../scheduler/images/image-cleanup.ts'
 import { stopContainer } from '../node/s6.ts'
 import { wouldRestartReconnect } from './engine-socket.ts'
 import type { HostContext } from './host-context.ts'
@@ -62,7 +63,14 @@ export const openHostHealth = async (context: HostContext, routing: Routing) => 
     signal,
   })
   // The root of this container is on the disk where the engine keeps all containers.
-  const disks = watchDisks({ paths: { engine: '/', state: STATE_DIR }, onChange, signal })
+  const disks = watchDisks({
+    paths: { engine: '/', state: STATE_DIR },
+    docker,
+    mayPrune: () => isImageCleanupOn(context.identity.table),
+    onChange,
+    log,
+    signal,
+  })
 
   let reportedOverload: string | undefined
   const onLoadSample = (): void => {

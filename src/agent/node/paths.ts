@@ -34,6 +34,8 @@ export const REPLICA_EXITS_FILE = `${STATE_DIR}/service-ends.json`
 export const REPLICA_OUTCOMES_FILE = `${STATE_DIR}/service-outcomes.json`
 /** What the names of images pointed to when this host learned of their last deployment. */
 export const IMAGE_NAMES_FILE = `${STATE_DIR}/image-names.json`
+/** The images that commands have built or pulled on this host. */
+export const OWNED_IMAGES_FILE = `${STATE_DIR}/owned-images.json`
 /** How far the lifecycle hooks of the replicas have come. */
 export const HOOK_JOURNAL_FILE = `${STATE_DIR}/hooks.json`
 /** The last lines of the replicas' containers that this host has removed. */

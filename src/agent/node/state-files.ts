@@ -15,6 +15,7 @@ import {
   IMAGE_NAMES_FILE,
   KV_FILE,
   OWN_INSPECT_FILE,
+  OWNED_IMAGES_FILE,
   REPLICA_EXITS_FILE,
   REPLICA_OUTCOMES_FILE,
   REPLICA_RESTARTS_FILE,
@@ -43,6 +44,8 @@ export const STATE_FILES: Readonly<Record<string, string>> = {
   [REPLICA_OUTCOMES_FILE]: "which replicas have ended is recovered from the host's record",
   [HOOK_JOURNAL_FILE]: 'the post_start hooks of running replicas may run again',
   [IMAGE_NAMES_FILE]: 'an image that you pulled here and have not deployed needs up --pull always',
+  [OWNED_IMAGES_FILE]:
+    'the images that up has built or pulled here so far stay; remove them with docker rmi',
   [CHILD_EXITS_FILE]: 'children that look finished stay so; start one with docker start',
   [CHILD_RESTARTS_FILE]: 'the restarts of children count from 0 again',
   [REPLICA_RESTARTS_FILE]: 'the restarts of replicas count from 0 again',

@@ -1,5 +1,9 @@
 import type { ApiBody } from '../schema/components.ts'
-import { ImageLoginsBodySchema, ImageNamesBodySchema } from '../schema/images.ts'
+import {
+  ImageLoginsBodySchema,
+  ImageNamesBodySchema,
+  ObtainedImagesBodySchema,
+} from '../schema/images.ts'
 import { HttpError } from '../server/http-error.ts'
 import { requireProjects } from '../server/projects-api.ts'
 import { type ApiRoute, BYTES_TYPE, JSON_TYPE, json, routeWithBody } from '../server/route.ts'
@@ -19,6 +23,20 @@ export const imageRoutes: readonly ApiRoute[] = [
     handle: async (request, { names }) => {
       const images = await requireProjects(request).images()
       return json<ApiBody<'DeployedImages'>>(await images.resolve(names))
+    },
+  }),
+  routeWithBody({
+    method: 'POST',
+    path: '/v1/images/obtained',
+    right: 'run',
+    summary:
+      'Names images that a command has built or pulled here, to be removed when no release needs them.',
+    body: { schema: ObtainedImagesBodySchema, maxBytes: MAX_BODY_BYTES },
+    statuses: { 204: 'This node has noted them.', ...NO_SERVICES },
+    handle: async (request, body) => {
+      const images = await requireProjects(request).images()
+      await images.noteObtained(body.images)
+      return { status: 204 }
     },
   }),
   routeWithBody({

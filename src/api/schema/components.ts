@@ -102,6 +102,7 @@ export const components = {
   ProjectScale: requests.ProjectScaleBodySchema,
   ImageNames: images.ImageNamesBodySchema,
   DeployedImages: images.DeployedImagesSchema,
+  ObtainedImages: images.ObtainedImagesBodySchema,
   ImageLogins: images.ImageLoginsBodySchema,
   RegistryLogin: images.RegistryLoginSchema,
   ProjectPreview: requests.ProjectPreviewBodySchema,

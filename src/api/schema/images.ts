@@ -24,6 +24,23 @@ export const DeployedImagesSchema = v.strictObject({
   ),
 })
 
+const IdSchema = v.pipe(v.string(), v.regex(/^(sha256:)?[0-9a-f]{64}$/))
+
+export const ObtainedImagesBodySchema = v.strictObject({
+  images: v.pipe(
+    v.array(
+      v.strictObject({
+        id: IdSchema,
+        name: v.optional(described(NameSchema, 'The name that the command has given to it.')),
+        is_new: described(v.boolean(), 'The engine did not have this id before.'),
+        is_for_deploy: described(v.boolean(), 'False: it stays until a release has used it.'),
+        stage_of: v.optional(described(IdSchema, 'The image whose build has left this one.')),
+      }),
+    ),
+    v.maxLength(1_000),
+  ),
+})
+
 export const RegistryLoginSchema = v.union([
   v.strictObject({ username: v.string(), password: v.string() }),
   v.strictObject({ identitytoken: v.string() }),

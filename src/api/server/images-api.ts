@@ -4,6 +4,8 @@ import type { ApiBody } from '../schema/components.ts'
 export type ImagesApi = {
   /** What these names stand for in the cluster. Names that were never deployed are left out. */
   resolve(names: readonly string[]): Promise<ApiBody<'DeployedImages'>>
+  /** Resolves when the note is on disk. */
+  noteObtained(images: ApiBody<'ObtainedImages'>['images']): Promise<void>
   lendLogins(logins: ApiBody<'ImageLogins'>['logins']): void
   findLentLogin(digest: string): ApiBody<'RegistryLogin'> | undefined
   /** Undefined if this host does not have the image. */

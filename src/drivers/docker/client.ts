@@ -5,6 +5,7 @@ import { type ArchiveApi, createArchiveApi } from './api/archive.ts'
 import { type AttachApi, createAttachApi } from './api/attach.ts'
 import { type BuildApi, createBuildApi } from './api/build.ts'
 import { type ContainerApi, createContainerApi } from './api/containers.ts'
+import { createDiskUsageApi, type DiskUsageApi } from './api/disk-usage.ts'
 import { createDistributionApi, type DistributionApi } from './api/distribution.ts'
 import { createEventApi, type EventApi } from './api/events.ts'
 import { createExecApi, type ExecApi } from './api/exec.ts'
@@ -23,8 +24,9 @@ import { type EngineEndpoint, unixEndpoint } from './endpoint/endpoint.ts'
 import { createConnection, type EngineConnection } from './transport/connection.ts'
 
 export type { BuildProgress, ImageBuildOptions } from './api/build.ts'
+export type { DiskUsage } from './api/disk-usage.ts'
 export type { DockerEvent } from './api/events.ts'
-export type { ImageInspect } from './api/images.ts'
+export type { ImageHistoryEntry, ImageInspect } from './api/images.ts'
 export type { DockerNetwork } from './api/networks.ts'
 export type { DockerVolume } from './api/volumes.ts'
 export type * from './container-types.ts'
@@ -33,6 +35,7 @@ export type { OutputChunk } from './transport/demux.ts'
 
 /** Every method rejects with DockerError, or with the signal's reason after an abort. */
 export type Docker = SystemApi &
+  DiskUsageApi &
   ContainerApi &
   AttachApi &
   LogApi &
@@ -75,6 +78,7 @@ export const connectDocker = ({
   return {
     isRemote: engine.isRemote,
     ...createSystemApi(engine),
+    ...createDiskUsageApi(engine),
     ...containers,
     createContainer: (name, body) =>
       createWithLinkedMounts({ ...engine, ...containers, ...containerAccess }, name, body),

@@ -35,6 +35,7 @@ import { INGRESS_PROJECT } from '../../spec/ingress/system-project.ts'
 import { toConvertStep } from '../../spec/service/folder-conversion.ts'
 import {
   HOST_SETTING_NAMES,
+  IMAGE_CLEANUP,
   INGRESS_SETTING_NAMES,
   MISSING_VARIABLES,
 } from '../../spec/settings/host-settings.ts'
@@ -70,7 +71,7 @@ export const listIdleHostData = async (
     host.get('/v1/kv'),
     host.get('/v1/settings').catch(ignoreMissingRoute),
   ])
-  const resets = [...HOST_SETTING_NAMES, ...INGRESS_SETTING_NAMES].flatMap((name) =>
+  const resets = [...HOST_SETTING_NAMES, ...INGRESS_SETTING_NAMES, IMAGE_CLEANUP].flatMap((name) =>
     shared?.settings[name] ? `${name}=` : [],
   )
   if (shared?.settings[MISSING_VARIABLES] === 'warn') resets.push(`${MISSING_VARIABLES}=`)

@@ -14,6 +14,7 @@ import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { OperationContext } from '../context.ts'
 import { inspectUsableImage, pullImage } from './pull-image.ts'
 import { reasonToSkipPull } from './pull-policy.ts'
+import { withImageReports } from './report-images.ts'
 import { findService, hookImages, type ImageUse, imageKey, mainImage } from './service-images.ts'
 
 export type PullFlags = {
@@ -70,7 +71,9 @@ export const pullOnAllHosts = async (
     if (reason && isLocal) progress?.update(`${service}: skipped ${use.ref}, since ${reason}`)
     if (reason) return
     attempted.add(key)
-    await pullImage(docker, { ...use, service }, { progress, err, signal })
+    await withImageReports(docker, { isForDeploy: false, context }, (reporting) =>
+      pullImage(reporting, { ...use, service }, { progress, err, signal }),
+    )
   }
   const warnOf = (error: unknown): void => {
     signal.throwIfAborted()

@@ -10,6 +10,7 @@ import {
   type ProjectImageOptions,
   prepareProjectImages,
 } from '../images/project-images.ts'
+import { withImageReports } from '../images/report-images.ts'
 import { withPaths, withSources } from '../mounts/apply-plans.ts'
 import type { DeliveryDeps } from '../mounts/deliver-paths.ts'
 import type { ObservedMounts } from '../mounts/judge-mounts.ts'
@@ -45,13 +46,21 @@ export type SpecDrafts = {
 export const observeServices = async (
   loaded: LoadedProject,
   names: readonly string[],
-  options: ProjectImageOptions & Pick<ChangeRules, 'allowNewFolders' | 'recreate'>,
+  options: ProjectImageOptions &
+    Pick<ChangeRules, 'allowNewFolders' | 'recreate'> & { oneOff?: string },
   convert: SpecConverter,
   deps: SpecDeps,
 ): Promise<{ drafts: SpecDrafts; mounts: ObservedMounts }> => {
   await checkImageMounts(loaded, names, deps.docker)
   const configured = await applyClientConfig(loaded, deps.context)
-  const images = await prepareProjectImages(configured, names, options, deps)
+  const reporting = {
+    isForDeploy: options.oneOff === undefined,
+    node: async () => (await deps.node).host,
+    context: deps.context,
+  }
+  const images = await withImageReports(deps.docker, reporting, (docker) =>
+    prepareProjectImages(configured, names, options, { ...deps, docker }),
+  )
   const project = await withLocalResources(configured, names, deps.docker)
   const readPaths = new Set<string>()
   const services = await Promise.all(

@@ -1,5 +1,6 @@
 // Decides when a disk is nearly full, and words the warning. Pure.
 import type { StatsFs } from 'node:fs'
+import type { DiskUsage } from '../../drivers/docker/client.ts'
 
 /** `engine` holds images, containers and volumes, and `state` the node's own files. */
 export type DiskName = 'engine' | 'state'
@@ -43,16 +44,36 @@ const reserveOf = (resource: Resource, total: number): number =>
 
 export const isDiskLow = ({ bytes, inodes }: DiskSpace): boolean => bytes.isLow || inodes.isLow
 
-/** Without figures, because the warnings are part of the host's record. */
-export const listDiskWarnings = (disks: readonly DiskSpace[]): string[] =>
+/** The warnings are part of the host's record, so their only figures are those of `usage`, measured once. */
+export const listDiskWarnings = (disks: readonly DiskSpace[], usage?: DiskUsage): string[] =>
   disks
     .filter((disk, index) => isDiskLow(disk) && !disks.slice(0, index).some(isSameDisk(disk)))
     .map(({ name, bytes }) => {
       const problem = bytes.isLow ? 'is nearly full' : 'has few inodes left'
+      const advice = usage
+        ? describeUsage(usage, bytes.total)
+        : 'see what uses it with: docker system df'
       return name === 'engine'
-        ? `the disk of its Docker engine ${problem}; see what uses it with: docker system df`
+        ? `the disk of its Docker engine ${problem}; ${advice}`
         : `the disk of its node's state volume ${problem}; free some, or it cannot save its records`
     })
+
+const formatBytes = (bytes: number): string =>
+  bytes < 1e9 ? `${Math.round(bytes / 1e6)} MB` : `${(bytes / 1e9).toFixed(1)} GB`
+
+const describeUsage = ({ volumes, ...usage }: DiskUsage, total: number): string => {
+  const [largest] = volumes.toSorted((a, b) => b.size - a.size)
+  const note = largest?.size ? ` (${largest.name} ${formatBytes(largest.size)})` : ''
+  const parts = [
+    { name: 'images', size: usage.images },
+    { name: 'volumes', size: volumes.reduce((sum, { size }) => sum + size, 0), note },
+    { name: 'build cache', size: usage.buildCache },
+    { name: 'containers', size: usage.containers },
+  ]
+    .sort((a, b) => b.size - a.size)
+    .map(({ name, size, note = '' }) => `${name} ${formatBytes(size)}${note}`)
+  return `of its ${formatBytes(total)}, Docker had ${parts.join(', ')}, and the rest is logs and other files; see details with: docker system df -v`
+}
 
 /** The state is usually in a volume on the engine's disk. */
 const isSameDisk =

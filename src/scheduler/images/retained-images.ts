@@ -1,3 +1,4 @@
+import type { NeededImages } from '../../runtime/images/owned-image-notes.ts'
 import type { RetainedImages } from '../../runtime/images/remove-fetched.ts'
 import type { RetainedCopies } from '../../runtime/mounts/remove-copies.ts'
 import { type ImageIdentity, specImages } from '../../spec/service/image-identity.ts'
@@ -35,7 +36,29 @@ export const findRetainedImages = (
   return { retained: { everywhere, somewhere }, releases: [...recent, ...somewhere] }
 }
 
-/** The same for the copies of project files. */
+/** For the images that were built or pulled. They stay while any history lists them, also after `down`. */
+export const findNeededImages = (
+  { services, histories }: ClusterState,
+  records: ReadonlyMap<string, ServiceImages>,
+): NeededImages => {
+  const specs = [
+    ...[...services.values()].flatMap(versionsInRecord),
+    ...[...histories.values()].flatMap(({ specs }) => [...specs.values()]),
+  ].map(({ spec }) => spec)
+  const releases = [...histories.values()].flatMap(({ releases }) => releases)
+  return {
+    images: [
+      ...specs.flatMap(specImages),
+      ...releases.map(({ image }) => toIdentity(image)),
+      ...[...records.values()].flatMap(({ current }) => current),
+    ],
+    mountedIds: specs
+      .flatMap(({ host }) => host.Mounts ?? [])
+      .flatMap(({ Type, Source }) => (Type === 'image' && Source) || []),
+  }
+}
+
+/** Like `findRetainedImages`, for the copies of project files. */
 export const findRetainedCopies = ({ services, histories }: ClusterState): RetainedCopies => {
   const toHashes = ({ spec }: ServiceVersion) => spec.paths?.flatMap(({ copy }) => copy ?? []) ?? []
   return {

@@ -12,6 +12,7 @@ import { INGRESS_PROJECT } from '../../spec/ingress/system-project.ts'
 import { portsOnEveryHost, portsOnOwnHost } from '../../spec/service/host-ports.ts'
 import {
   type HostSettings,
+  IMAGE_CLEANUP,
   isIngressSetting,
   listHostPorts,
   MISSING_VARIABLES,
@@ -31,11 +32,17 @@ import { type ClusterState, listDeployedProjects } from '../state.ts'
 /** Resolves to the edit that stores the changes. Throws SchedulerError. */
 export const planSettings = async (
   current: Pick<Table, 'get'>,
-  { [MISSING_VARIABLES]: mode, ...changes }: Readonly<Record<string, string>>,
+  {
+    [MISSING_VARIABLES]: mode,
+    [IMAGE_CLEANUP]: cleanup,
+    ...changes
+  }: Readonly<Record<string, string>>,
   state: ClusterState,
 ): Promise<(table: Table) => void> => {
   if (mode && mode !== 'refuse' && mode !== 'warn')
     throw new SchedulerError('payload', `${MISSING_VARIABLES}: expected refuse or warn`)
+  if (cleanup && cleanup !== 'on' && cleanup !== 'off')
+    throw new SchedulerError('payload', `${IMAGE_CLEANUP}: expected on or off`)
   const ofIngress = Object.entries(changes).filter(([name]) => isIngressSetting(name))
   const ofNodes = Object.entries(changes).filter(([name]) => !isIngressSetting(name))
   const nodes = await planHostSettings(
@@ -56,6 +63,8 @@ export const planSettings = async (
   return (table) => {
     writeHostSettings(table, nodes)
     if (mode !== undefined) putRecord(table, settingCodec, MISSING_VARIABLES, mode || 'refuse')
+    if (cleanup !== undefined)
+      updateRecord(table, settingCodec, IMAGE_CLEANUP, cleanup === 'off' ? cleanup : undefined)
     for (const [name, text] of ofIngress) updateRecord(table, settingCodec, name, text || undefined)
   }
 }

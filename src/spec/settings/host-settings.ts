@@ -32,6 +32,9 @@ export const INGRESS_SETTING_NAMES = [
 /** Also set by `host set`, and read only by `up`: `refuse` or `warn`, where nobody can be asked. */
 export const MISSING_VARIABLES = 'missing_variables'
 
+/** Also set by `host set`: `off` keeps the images that commands built or pulled, and the build cache. */
+export const IMAGE_CLEANUP = 'image_cleanup'
+
 /** `acme_ca` holds certificates. */
 export const MAX_SETTING_LENGTH = 16_384
 

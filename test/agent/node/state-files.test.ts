@@ -30,6 +30,7 @@ import {
 import { loadKnownPeers } from '../../../src/network/tunnel/known-peers.ts'
 import { createHookJournal } from '../../../src/runtime/hooks/hook-journal.ts'
 import { readNameNotes } from '../../../src/runtime/images/image-names.ts'
+import { readOwnedNotes } from '../../../src/runtime/images/owned-images.ts'
 import { readFinalStates } from '../../../src/runtime/reconciler/final-states.ts'
 import { readRestartRecords } from '../../../src/runtime/reconciler/restart-records.ts'
 import { openHostStore } from '../../../src/runtime/replicas/host-store.ts'
@@ -54,6 +55,7 @@ const READERS: Record<string, (path: string) => Promise<unknown>> = {
   'restarts.json': readRestartRecords,
   'service-restarts.json': readRestartRecords,
   'image-names.json': readNameNotes,
+  'owned-images.json': readOwnedNotes,
   'host-settings.json': readSavedSettings,
   'role.json': readSavedRole,
   'boot.json': readBoot,

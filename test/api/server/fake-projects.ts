@@ -129,6 +129,7 @@ export const createFakeProjects = (
         { ...toImageIdentity(spec()), is_single_arch: true, host: 'h1', is_overridden: false },
       ],
     }),
+    noteObtained: async () => void actions.push('note images'),
     lendLogins: () => void actions.push('lend logins'),
     findLentLogin: (digest) =>
       digest === LENT_DIGEST ? { username: 'ann', password: 'secret' } : undefined,

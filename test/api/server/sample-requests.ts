@@ -103,6 +103,15 @@ export const CASES: Record<
   ],
   get_releases: [{ path: '/v1/releases?project=shop' }],
   post_images_resolve: [{ path: '/v1/images/resolve', request: { body: { names: ['web'] } } }],
+  post_images_obtained: [
+    {
+      path: '/v1/images/obtained',
+      status: 204,
+      request: {
+        body: { images: [{ id: 'a'.repeat(64), name: 'web', is_new: true, is_for_deploy: true }] },
+      },
+    },
+  ],
   post_images_logins: [
     {
       path: '/v1/images/logins',

@@ -9,6 +9,7 @@ import {
 } from '../../../src/runtime/health/disk-space.ts'
 import { watchDisks } from '../../../src/runtime/health/watch-disks.ts'
 import { eventually } from '../../support/eventually.ts'
+import { recordingLogger } from '../../support/recording-logger.ts'
 
 const stats = (freeGb: number, totalGb: number, ffree = 1e6, files = 2e6) => ({
   bsize: 1_000,
@@ -54,7 +55,14 @@ describe('a disk', () => {
     const stop = new AbortController()
     t.after(() => stop.abort())
     const paths = { engine: tmpdir(), state: '/does/not/exist' }
-    const { run, disks } = watchDisks({ paths, onChange: () => {}, signal: stop.signal })
+    const { run, disks } = watchDisks({
+      docker: {} as never,
+      mayPrune: () => false,
+      log: recordingLogger(),
+      paths,
+      onChange: () => {},
+      signal: stop.signal,
+    })
     void run()
     await eventually(() => {
       assert.deepEqual(

@@ -1,7 +1,7 @@
 // A host's part in the cluster's images. It keeps their names in line with the deployments, tags
-// those that a rollback may need, removes those that it fetched and no longer needs, and serves images
-// and logins to other hosts. It works only when a deployment has changed, or a container that held
-// an image is gone.
+// those that a rollback may need, removes those that were fetched, built or pulled for a release and
+// are no longer needed, and serves images and logins to other hosts. It works only when a deployment has
+// changed, a container that held an image is gone, or the grace period of an image has ended.
 
 import { isDeepStrictEqual } from 'node:util'
 import type { ImagesApi } from '../../../api/server/images-api.ts'
@@ -16,6 +16,8 @@ import type { Logger } from '../../../lib/log.ts'
 import { monotonicNow } from '../../../lib/time.ts'
 import { openImageNames } from '../../../runtime/images/image-names.ts'
 import { addReleaseTags, removeReleaseTags } from '../../../runtime/images/keep-release-images.ts'
+import { type NeededImages, OWNED_GRACE_MS } from '../../../runtime/images/owned-image-notes.ts'
+import { openOwnedImages } from '../../../runtime/images/owned-images.ts'
 import { createGrace, createRemovalGrace } from '../../../runtime/images/removal-grace.ts'
 import { type RetainedImages, removeFetchedImages } from '../../../runtime/images/remove-fetched.ts'
 import { type RetainedCopies, removeUnneededCopies } from '../../../runtime/mounts/remove-copies.ts'
@@ -25,7 +27,9 @@ import {
   findDeployedImages,
   readServiceImages,
 } from '../../../scheduler/images/deployed-images.ts'
+import { isImageCleanupOn } from '../../../scheduler/images/image-cleanup.ts'
 import {
+  findNeededImages,
   findRetainedCopies,
   findRetainedImages,
 } from '../../../scheduler/images/retained-images.ts'
@@ -36,7 +40,7 @@ import {
   toImageIdentity,
 } from '../../../spec/service/image-identity.ts'
 import type { PeerChannel } from '../../cluster/peer-channel.ts'
-import { IMAGE_NAMES_FILE } from '../../node/paths.ts'
+import { IMAGE_NAMES_FILE, OWNED_IMAGES_FILE } from '../../node/paths.ts'
 import { requestArchive, requestLogin } from './image-peers.ts'
 import { createLentLogins } from './lent-logins.ts'
 
@@ -55,11 +59,22 @@ type ImagePlan = {
   retained: RetainedImages
   releases: ImageIdentity[]
   copies: RetainedCopies
+  needed: NeededImages
+  isCleanupOn: boolean
 }
 
 export const openHostImages = async (options: HostImagesOptions) => {
   const { docker, table, catalog, channel, log } = options
   const names = await openImageNames({ docker, file: IMAGE_NAMES_FILE, now: Date.now })
+  const onRemoved = ({ Id }: { Id: string }): void =>
+    log.info({}, `removed image ${Id}, which is no longer needed`)
+  const owned = await openOwnedImages({
+    docker,
+    file: OWNED_IMAGES_FILE,
+    now: Date.now,
+    isEnabled: () => isImageCleanupOn(table),
+    onRemoved,
+  })
   const logins = createLentLogins()
   const spare = createRemovalGrace(monotonicNow)
   const spareCopies = createGrace(monotonicNow)
@@ -69,6 +84,7 @@ export const openHostImages = async (options: HostImagesOptions) => {
   /** What the last removal left undone may work out once a container is gone, or on the next change. */
   let isRemovalPending = false
   let containerIds: readonly string[] = []
+  let retryTimer: NodeJS.Timeout | undefined
 
   const otherHosts = () => (view ? options.remoteEngines(view) : [])
   const findMember = (hostId: string): Member | undefined =>
@@ -93,13 +109,19 @@ export const openHostImages = async (options: HostImagesOptions) => {
       ...hosts,
       isOwnName: names.isOwn,
       spare,
-      onRemoved: ({ Id }) => log.info({}, `removed image ${Id}, which is no longer needed`),
+      onRemoved,
     })
     const isCopyLeft = await removeUnneededCopies(planned.plan.copies, {
       ...hosts,
       spare: spareCopies,
     })
-    isRemovalPending = isImageLeft || isCopyLeft
+    const { isAnyInUse, retryAt } = await owned.removeUnneeded(planned.plan.needed)
+    isRemovalPending = isImageLeft || isCopyLeft || isAnyInUse
+    clearTimeout(retryTimer)
+    if (Number.isFinite(retryAt)) {
+      const delayMs = Math.min(retryAt - Date.now(), OWNED_GRACE_MS)
+      retryTimer = setTimeout(removeInBackground, delayMs).unref()
+    }
   }
 
   const inBackground = (what: string, work: () => Promise<void>): Promise<void> =>
@@ -133,6 +155,7 @@ export const openHostImages = async (options: HostImagesOptions) => {
   }
 
   const resolve: ImagesApi['resolve'] = async (requested) => {
+    owned.spare(requested)
     await followNames()
     const wanted = new Set(requested.map(normalizeImageName))
     const deployed = (planned?.plan.deployed ?? []).filter(({ image }) =>
@@ -159,6 +182,7 @@ export const openHostImages = async (options: HostImagesOptions) => {
 
   const api: ImagesApi = {
     resolve: (requested) => enqueue(() => resolve(requested)),
+    noteObtained: (images) => enqueue(() => owned.add(images)).finally(removeInBackground),
     lendLogins: (lent) => {
       for (const { digest, login } of lent) logins.lend(digest, login)
     },
@@ -182,13 +206,14 @@ export const openHostImages = async (options: HostImagesOptions) => {
         deployed: [...findDeployedImages(records, next.state.services).values()],
         ...findRetainedImages(next.state, records),
         copies: findRetainedCopies(next.state),
+        needed: findNeededImages(next.state, records),
+        isCleanupOn: isImageCleanupOn(table),
       }
       const previous = planned?.plan
       planned = { index: table.index(), plan }
       if (!isDeepStrictEqual(plan.deployed, previous?.deployed))
         void inBackground('update the names of images', followNames)
-      if (isDeepStrictEqual([plan.retained, plan.copies], [previous?.retained, previous?.copies]))
-        return
+      if (isDeepStrictEqual({ ...plan, deployed: [] }, { ...previous, deployed: [] })) return
       void inBackground('tag the images of releases', tagReleases)
       removeInBackground()
     },

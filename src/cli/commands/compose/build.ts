@@ -3,6 +3,7 @@ import { warn } from '../../../lib/terminal/screen.ts'
 import type { BuildFlags } from '../../../operations/images/build-flags.ts'
 import { buildServices } from '../../../operations/images/build-services.ts'
 import { pushServiceImages } from '../../../operations/images/push-images.ts'
+import { withImageReports } from '../../../operations/images/report-images.ts'
 import { requireProject } from '../../../operations/project/find-project.ts'
 import { selectServices } from '../../../operations/project/select-services.ts'
 import { mayBuildNeedCommand } from '../../../operations/project/skipped-env-command.ts'
@@ -68,7 +69,9 @@ export const composeBuild = defineComposeCommand<ComposeBuildOptions>({
     const project = mayBuildNeedCommand(plain, names, context) ? await load(true) : plain
     const deps = { docker: await context.docker(), context }
     const flags = { ...options, noCache: !options.cache, allPlatforms: true }
-    const built = await buildServices(project, names, flags, deps)
+    const built = await withImageReports(deps.docker, { isForDeploy: false, context }, (docker) =>
+      buildServices(project, names, flags, { docker, context }),
+    )
     if (built.length === 0) warn(context.err, 'no service has a build')
     if (push) await pushServiceImages(project, built, options, deps)
     return 0

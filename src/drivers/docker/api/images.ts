@@ -50,10 +50,15 @@ export type ImageSummary = {
   Labels: Record<string, string>
 }
 
+/** `Created` is in Unix seconds. */
+export type ImageHistoryEntry = { Created: number; CreatedBy: string }
+
 export type ImageApi = {
   inspectImage(ref: string): Promise<ImageInspect | undefined>
   /** `labels`: `key` or `key=value`. `reference`: `name[:tag]` with `*`. */
   listImages(query?: { labels?: string[]; reference?: string }): Promise<ImageSummary[]>
+  /** The steps that made the image, the latest first. */
+  imageHistory(ref: string): Promise<ImageHistoryEntry[]>
   tagImage(ref: string, tag: string): Promise<void>
   /** Rejects with `conflict` if a container uses the image. */
   removeImage(ref: string, options?: { force?: boolean }): Promise<void>
@@ -83,6 +88,11 @@ const ImageListSchema = engineList(
   }),
 )
 
+const HistorySchema = v.nullish(
+  v.array(v.object({ Created: v.nullish(v.number(), 0), CreatedBy: v.nullish(v.string(), '') })),
+  [],
+)
+
 export const createImageApi = ({ json, writeTimeoutMs }: EngineConnection): ImageApi => ({
   async inspectImage(ref) {
     const operation = `inspect image ${ref}`
@@ -100,6 +110,12 @@ export const createImageApi = ({ json, writeTimeoutMs }: EngineConnection): Imag
     const filters = encodeFilters({ label: labels, reference: reference ? [reference] : undefined })
     const response = await json({ operation, path: '/images/json', query: { filters } })
     return parseResponse(operation, ImageListSchema, response)
+  },
+
+  async imageHistory(ref) {
+    const operation = `read the history of image ${ref}`
+    const response = await json({ operation, path: imagePath(ref, 'history') })
+    return parseResponse(operation, HistorySchema, response)
   },
 
   async tagImage(ref, tag) {
