@@ -4,6 +4,10 @@ import { connectDocker } from '../../src/drivers/docker/client.ts'
 import { readFileIfExists, writeAtomic } from '../../src/lib/files.ts'
 import { buildBaseImage } from '../../src/operations/base-image/build-base-image.ts'
 import { type Arch, fetchNodeRuntime } from '../../src/operations/base-image/node-runtime.ts'
+import {
+  MAX_PACKAGE_AGE_MS,
+  readPackageDate,
+} from '../../src/operations/base-image/package-date.ts'
 import { ensureBase } from './base.ts'
 import { bundle } from './bundle.ts'
 import type { DockerCli } from './docker.ts'
@@ -40,10 +44,16 @@ export const ensureImage = async (
     fetchNodeRuntime({ root: ROOT, folder: CACHE, arch }, { note, signal }),
   )
   await steps.step('bundles of agent and CLI', () => bundle())
-  const build = { name, root: ROOT, base, arch, node }
+  const engine = connectDocker({ socketPath: docker.socket })
+  const previous = await engine.inspectImage(name)
+  // `upgrade` and `doctor` would find the image outdated, and the lab cannot fetch packages.
+  const noCache =
+    previous !== undefined &&
+    Date.now() - (await readPackageDate(engine, previous)) > MAX_PACKAGE_AGE_MS / 2
+  const build = { name, root: ROOT, base, arch, node, noCache }
   const { built, inputs } = await steps.step(`image ${name}`, (note) =>
     buildBaseImage(
-      connectDocker({ socketPath: docker.socket }),
+      engine,
       { ...build, ...(foreign && { platform: 'linux/arm64' }) },
       { note, signal },
     ),

@@ -8,9 +8,11 @@ import { findEngineHost } from '../../scripts/setup/engine-socket.ts'
 import { CACHE, DIST, ROOT } from '../../scripts/setup/paths.ts'
 import { connectDocker } from '../../src/drivers/docker/client.ts'
 import { buildBaseImage } from '../../src/operations/base-image/build-base-image.ts'
+import { PACKAGES_LABEL } from '../../src/operations/base-image/build-identity.ts'
 import { fetchNodeRuntime, LOCAL_ARCH } from '../../src/operations/base-image/node-runtime.ts'
+import { readPackageDate } from '../../src/operations/base-image/package-date.ts'
 import { tryDocker } from './docker.ts'
-import { BASE } from './images.ts'
+import { BASE, IMAGE } from './images.ts'
 
 const TABLE = readFileSync(join(ROOT, 'docs/internals/releases.md'), 'utf8')
 
@@ -70,6 +72,10 @@ export const buildRelease = async (commit: string, image: string): Promise<Relea
     const node = await fetchNodeRuntime({ root, folder: CACHE, arch }, control)
     const socketPath = (await findEngineHost(process.env)).replace('unix://', '')
     const docker = connectDocker({ socketPath })
+    // `upgrade` would refuse the current image for packages that are older than those installed now.
+    const current = await docker.inspectImage(IMAGE)
+    const date = new Date(current ? await readPackageDate(docker, current) : 0).toISOString()
+    await appendFile(join(root, 'image/Dockerfile'), `\nLABEL ${PACKAGES_LABEL}=${date}\n`)
     await buildBaseImage(docker, { name: image, root, base: BASE, arch, node }, control)
     return { cli: join(root, 'dist/cli.cjs'), remove }
   } catch (error) {

@@ -8,7 +8,7 @@ import { listResolvers, queryDns } from './query-dns.ts'
 
 const probe = async (request: ProbeRequest): Promise<object> => {
   if (request.type === 'node') return probeNode(request)
-  if (request.type === 'hostNetwork') return probeHostNetwork(request.targets)
+  if (request.type === 'hostNetwork') return probeHostNetwork(request.targets, request.runDir)
   const server = request.server ?? (await listResolvers())[0]
   if (server === undefined) return { reply: 'silent' }
   return { reply: await queryDns(server, request.name, request.port) }

@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process'
-import { readFile } from 'node:fs/promises'
+import { readdir, readFile } from 'node:fs/promises'
 import { promisify } from 'node:util'
 import { listInterfaces } from '../../network/advertise/host-address/host-network.ts'
 import type { ProbeReport, ProbeTarget } from '../../views/schema/host-probe.ts'
@@ -11,6 +11,7 @@ type NatOwner = ProbeReport<'hostNetwork'>['nat']
 /** Runs in a helper on the host's own network, to tell the host's faults from those of containers. */
 export const probeHostNetwork = async (
   targets: readonly ProbeTarget[],
+  runDir: string,
 ): Promise<ProbeReport<'hostNetwork'>> => {
   const tries = targets.map(async ({ id, address, gossipPort }) =>
     address !== undefined && (await tryTcp(address, gossipPort)) === 'open' ? [id] : [],
@@ -25,7 +26,8 @@ export const probeHostNetwork = async (
     findNat(),
   ])
   const addresses = listInterfaces().map(({ address }) => address)
-  return { reached: reached.flat(), addresses, resolvers, nat }
+  const wantsReboot = (await readdir(runDir).catch(() => undefined))?.includes('reboot-required')
+  return { reached: reached.flat(), addresses, resolvers, nat, wantsReboot }
 }
 
 const readRules = (program: string, ...args: string[]): Promise<string | undefined> =>

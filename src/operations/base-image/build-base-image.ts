@@ -26,6 +26,8 @@ type BaseImageSpec = {
   node: NodeRuntimeFiles
   /** Set only when building for a platform other than the engine's. */
   platform?: string
+  /** Builds in any case, and installs the packages again. */
+  noCache?: boolean
 }
 
 /**
@@ -34,7 +36,7 @@ type BaseImageSpec = {
  */
 export const buildBaseImage = async (
   docker: Docker,
-  { name, root, base, arch, node, platform }: BaseImageSpec,
+  { name, root, base, arch, node, platform, noCache = false }: BaseImageSpec,
   { note, signal }: { note: (step: string) => void; signal: AbortSignal },
 ): Promise<{ built: boolean; inputs: string }> => {
   const files = await listImageFiles(root)
@@ -42,7 +44,7 @@ export const buildBaseImage = async (
   const { version, content } = await readBuildIdentity(root)
   const inputs = stableHash([version, content, baseId, arch])
   const previous = await docker.inspectImage(name)
-  if (previous?.Config.Labels[INPUTS_LABEL] === inputs) return { built: false, inputs }
+  if (!noCache && previous?.Config.Labels[INPUTS_LABEL] === inputs) return { built: false, inputs }
   const contextFiles = [...files, ...listNodeFiles(node)]
   const context = () => packImageFiles(contextFiles)
   const total = Math.ceil(
@@ -52,6 +54,7 @@ export const buildBaseImage = async (
     note(`sending Node.js and Serfnode to the engine: ${megabytes} of about ${total} MB`)
   const options = {
     tag: name,
+    noCache,
     buildArgs: { BASE: base, VERSION: version },
     labels: { [INPUTS_LABEL]: inputs, [CONTENT_LABEL]: content },
     ...(platform !== undefined && { platform }),

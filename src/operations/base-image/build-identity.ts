@@ -5,7 +5,7 @@ import { hashImageInputs, listImageFiles } from './image-files.ts'
 import { readNodePin } from './node-runtime.ts'
 
 export const CONTENT_LABEL = 'io.serfnode.content'
-/** When `upgrade --routers` fetched Debian's packages for an image. */
+/** When `upgrade` fetched Debian's packages for an image. */
 export const PACKAGES_LABEL = 'io.serfnode.packages'
 
 /** Identifies a build of Serfnode, alike on every machine, processor and base image. */
@@ -36,7 +36,7 @@ export const buildIdentityOf = ({
   content: Config.Labels[CONTENT_LABEL],
 })
 
-/** In Unix ms; 0 if that is unknown. */
+/** In Unix ms; 0 without the label. `package-date.ts` also dates such an image. */
 export const packagesFetchedAt = ({ Config }: Parameters<typeof buildIdentityOf>[0]): number =>
   Date.parse(Config.Labels[PACKAGES_LABEL] ?? '') || 0
 

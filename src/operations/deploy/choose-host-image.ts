@@ -24,7 +24,7 @@ export const chooseHostImage = (facts: HostImageFacts): HostImageSource => {
   const { host, local, variant, remote, buildableVersion } = facts
   const fits = (image: ImageBuild | undefined): boolean =>
     image?.arch === host.arch && isSameBuild(image, local)
-  // `upgrade --routers` may have given it newer packages than this engine has.
+  // `upgrade` may have given it newer packages than this engine has.
   if (fits(remote) && (remote?.packagesAt ?? 0) > (local.packagesAt ?? 0)) return 'remote'
   if (fits(local)) return 'local'
   if (!isSupportedArch(host.arch)) throw unsupportedProcessor(host)

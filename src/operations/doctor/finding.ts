@@ -3,6 +3,8 @@
 type HostCheck =
   | 'node'
   | 'version'
+  | 'packages'
+  | 'reboot'
   | 'engine'
   | 'nat'
   | 'disk'

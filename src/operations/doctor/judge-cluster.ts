@@ -11,6 +11,7 @@ import {
 import { judgeOutsideNames, judgeServiceNames } from './judge-names.ts'
 import { judgePorts } from './judge-ports.ts'
 import { judgePacketSize, judgeTunnel } from './judge-tunnel.ts'
+import { judgePackages, judgeReboot } from './judge-updates.ts'
 import type { Observation } from './observation.ts'
 
 /** One finding for each check of each host, and of each way from one host to another. */
@@ -31,6 +32,8 @@ const judgeHost = (own: Observation, all: readonly Observation[]): Finding[] => 
   return [
     { check: 'node', host, ...judgeNode(own, portsFix) },
     { check: 'version', host, ...judgeVersion(own, all) },
+    { check: 'packages', host, ...judgePackages(own) },
+    { check: 'reboot', host, ...judgeReboot(own) },
     { check: 'engine', host, ...judgeEngine(own) },
     { check: 'nat', host, ...judgeNat(own) },
     { check: 'disk', host, ...judgeDisk(own) },

@@ -12,6 +12,8 @@ export type EngineFacts = {
   /** Of Serfnode. */
   version: string
   engineVersion: string
+  /** Of Debian's packages in their images. */
+  packageAgeMs: { node: number; router?: number | undefined }
   /** Bounds of how far its clock is ahead of the command's. */
   clockAheadMs?: { min: number; max: number } | undefined
   forwardsIpv4: boolean

@@ -22,6 +22,7 @@ export type HostPlan = {
 type Probes = Omit<Observation, 'host' | 'diagnosis' | 'excluded'>
 
 const NO_ROUTER = { problem: 'its router does not run' }
+const HOST_RUN_DIR = '/host-run'
 const MAX_INSPECTED_REPLICAS = 10
 
 export const attempt = <T>(work: Promise<T>): Promise<Attempt<T>> =>
@@ -50,8 +51,15 @@ export const observeHost = async (
   void inNode.then(onPorts)
   if (isBrief)
     return { ...withoutProbes('it was not needed'), engine: { value: facts }, node: await inNode }
-  const helper = { image: state.node.Image, NetworkMode: 'host', CapAdd: ['NET_ADMIN', 'NET_RAW'] }
-  const onHost = attempt(probeInHelper(engine, helper, { type: 'hostNetwork', targets }))
+  const helper = {
+    image: state.node.Image,
+    NetworkMode: 'host',
+    CapAdd: ['NET_ADMIN', 'NET_RAW'],
+    Binds: [`/run:${HOST_RUN_DIR}:ro`],
+  }
+  const onHost = attempt(
+    probeInHelper(engine, helper, { type: 'hostNetwork', targets, runDir: HOST_RUN_DIR }),
+  )
   const [node, hostNetwork, tunnels, serviceLookup, outsideLookup] = await Promise.all([
     inNode,
     onHost,

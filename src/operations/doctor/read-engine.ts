@@ -6,6 +6,7 @@ import { CommandError } from '../../lib/command-error.ts'
 import { RELAY_OF } from '../../network/advertise/relay/relay-container.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { buildIdentityOf } from '../base-image/build-identity.ts'
+import { readContainerPackageDate } from '../base-image/package-date.ts'
 import type { EngineFacts } from './observation.ts'
 
 export type EngineState = {
@@ -38,9 +39,13 @@ export const readEngine = async (docker: Docker): Promise<EngineState> => {
     findRunning(docker, `${RELAY_OF}=${node.Id}`),
     docker.listNetworks({ names: Object.keys(node.NetworkSettings.Networks) }),
   ])
+  const readAge = async (container: ContainerInspect): Promise<number> =>
+    after - (await readContainerPackageDate(docker, container))
+  const [nodeAge, routerAge] = await Promise.all([readAge(node), router && readAge(router)])
   const facts = {
     version: buildIdentityOf(node).version,
     engineVersion: info.ServerVersion,
+    packageAgeMs: { node: nodeAge, router: routerAge },
     clockAheadMs: Number.isNaN(time) ? undefined : { min: time - after, max: time - before },
     forwardsIpv4: IPv4Forwarding,
     isolatesContainers: networks.some(({ Options }) => Options?.[ICC_OPTION] === 'false'),

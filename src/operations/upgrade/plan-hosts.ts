@@ -4,6 +4,7 @@ import { isHostReporting } from '../../views/diagnosis/replica-diagnosis.ts'
 import type { HostView } from '../../views/placement-view.ts'
 import { buildIdentityOf } from '../base-image/build-identity.ts'
 import {
+  chooseImage,
   findUpgradeObstacle,
   planSteps,
   type UpgradeSteps,
@@ -44,6 +45,23 @@ const planHost = (host: SurveyedHost, target: UpgradeTarget): HostPlan => {
 export const isPending = ({ steps }: Pick<PlannedHost, 'steps'>): boolean =>
   steps.node || steps.router
 
+/**
+ * For hosts that cannot reach Debian's archive: the upgrades that an image at hand allows, whatever its
+ * age. Undefined if there is none, or if that age was not the reason for a build.
+ */
+export const planWithoutBuild = (
+  receivers: readonly PlannedHost[],
+  all: readonly InstalledHost[],
+  wanted: UpgradeTarget,
+): { hosts: PlannedHost[]; target: UpgradeTarget } | undefined => {
+  const target = { ...wanted, packagesSince: 0 }
+  const hosts = receivers.filter(({ installation }) => planSteps(installation, target).node)
+  const hasImages = (group: readonly PlannedHost[], goal: UpgradeTarget): boolean =>
+    group.every(({ installation }) => chooseImage(all, installation.arch, goal, group))
+  if (wanted.renewsRouters || hosts.length === 0 || hasImages(receivers, wanted)) return undefined
+  return hasImages(hosts, target) ? { hosts, target } : undefined
+}
+
 export const describePlan = (plan: HostPlan, target: UpgradeTarget): string => {
   if ('problem' in plan) return `${plan.name}: cannot be upgraded`
   const { name, steps, installation } = plan
@@ -52,6 +70,9 @@ export const describePlan = (plan: HostPlan, target: UpgradeTarget): string => {
   const parts = [
     isSameVersion ? version : `${version} -> ${target.version}`,
     steps.node && isSameVersion && 'new image',
+    isSameVersion &&
+      installation.node.packagesAt < target.packagesSince &&
+      "Debian's current packages",
     steps.router && 'new router',
     !isPending(plan) && 'up to date',
   ]

@@ -6,17 +6,19 @@ import {
   buildIdentityOf,
   isNewerVersion,
   isSameBuild,
-  packagesFetchedAt,
 } from '../base-image/build-identity.ts'
+
+/** `packagesAt`: when its Debian packages were fetched, in Unix ms. */
+export type DatedImage = ImageInspect & { packagesAt: number }
 
 /** What a host's engine has of Serfnode. */
 export type Installation = {
   arch: string
-  node: ContainerInspect
+  node: ContainerInspect & Pick<DatedImage, 'packagesAt'>
   /** The image that is named `serfnode`. */
   tagged: ImageInspect | undefined
   /** That one, the node's, and those that were sent or loaded for an upgrade. */
-  images: readonly ImageInspect[]
+  images: readonly DatedImage[]
   /** The id of the router's image. */
   routerImage: string | undefined
   /** A killed replacement has left the backup of a node. */
@@ -26,8 +28,9 @@ export type Installation = {
 }
 
 export type UpgradeTarget = BuildIdentity & {
-  /** With `--routers`: Debian's packages must have been fetched since then, in Unix ms. */
-  packagesSince?: number | undefined
+  /** Debian's packages must have been fetched since then, in Unix ms. */
+  packagesSince: number
+  renewsRouters: boolean
 }
 
 /** What is to be replaced. Neither, if the host is up to date. */
@@ -54,11 +57,10 @@ export const findUpgradeObstacle = (
 }
 
 export const meetsTarget = (
-  subject: ContainerInspect | ImageInspect,
+  subject: Installation['node'] | DatedImage,
   target: UpgradeTarget,
 ): boolean =>
-  isSameBuild(buildIdentityOf(subject), target) &&
-  packagesFetchedAt(subject) >= (target.packagesSince ?? 0)
+  isSameBuild(buildIdentityOf(subject), target) && subject.packagesAt >= target.packagesSince
 
 /** The image may still be older than the node: the command inside an image cannot rebuild it. */
 export const isUpgradeFor = (node: ContainerInspect, image: ImageInspect): boolean =>
@@ -66,7 +68,13 @@ export const isUpgradeFor = (node: ContainerInspect, image: ImageInspect): boole
   !isNewerVersion(buildIdentityOf(node).version, buildIdentityOf(image).version)
 
 /** Whether the image `serfnode` has changed under a node that was started from it. */
-export const lagsBehindImage = ({ node, tagged }: Pick<Installation, 'node' | 'tagged'>): boolean =>
+export const lagsBehindImage = ({
+  node,
+  tagged,
+}: {
+  node: ContainerInspect
+  tagged: Installation['tagged']
+}): boolean =>
   tagged !== undefined && STOCK_IMAGE.test(node.Config.Image) && isUpgradeFor(node, tagged)
 
 export const hasOlderRouter = ({ node, routerImage }: Installation): boolean =>
@@ -74,21 +82,32 @@ export const hasOlderRouter = ({ node, routerImage }: Installation): boolean =>
 
 export const planSteps = (host: Installation, target: UpgradeTarget): UpgradeSteps => {
   const node = !meetsTarget(host.node, target) || lagsBehindImage(host) || host.hasBackup
-  const renewsRouter = target.packagesSince !== undefined && host.routerImage !== undefined
+  const renewsRouter = target.renewsRouters && host.routerImage !== undefined
   return { node, router: renewsRouter && (node || hasOlderRouter(host)) }
 }
 
-/** Of the fitting images on all hosts, the one with the latest packages. Undefined: it must be built. */
+const losesPackages = (
+  { arch, node }: Pick<Installation, 'arch' | 'node'>,
+  image: DatedImage,
+): boolean => arch === image.Architecture && image.packagesAt < node.packagesAt
+
+/**
+ * Of the fitting images on all hosts, the one with the latest packages, unless the node of a receiver
+ * with that processor has later ones. Undefined: it must be built.
+ */
 export const chooseImage = <Host extends { installation: Pick<Installation, 'images'> }>(
   hosts: readonly Host[],
   arch: string,
   target: UpgradeTarget,
-): { holder: Host; image: ImageInspect } | undefined =>
+  receivers: readonly { installation: Pick<Installation, 'arch' | 'node'> }[],
+): { holder: Host; image: DatedImage } | undefined =>
   hosts
     .flatMap((holder) => holder.installation.images.map((image) => ({ holder, image })))
     .filter(({ image }) => image.Architecture === arch && meetsTarget(image, target))
+    .filter(
+      ({ image }) => !receivers.some(({ installation }) => losesPackages(installation, image)),
+    )
     .sort(
       ({ image: a }, { image: b }) =>
-        packagesFetchedAt(b) - packagesFetchedAt(a) ||
-        Date.parse(b.Created) - Date.parse(a.Created),
+        b.packagesAt - a.packagesAt || Date.parse(b.Created) - Date.parse(a.Created),
     )[0]

@@ -5,8 +5,9 @@ import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import { ROUTER_NAME, ROUTER_VERSION_LABEL } from '../../network/router/router-container.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { SERFNODE_IMAGE } from '../base-image/base-image.ts'
+import { readContainerPackageDate, readPackageDate } from '../base-image/package-date.ts'
 import { findBackups } from '../replace-node/leftovers.ts'
-import type { Installation } from './plan-upgrade.ts'
+import type { DatedImage, Installation } from './plan-upgrade.ts'
 
 /** The name of the new image until a node runs it. Until then, `serfnode` stays the old one. */
 export const STAGED_IMAGE = `${SERFNODE_IMAGE}:upgrade`
@@ -20,21 +21,27 @@ export const readInstallation = async (docker: Docker, hostName: string): Promis
   // First, so that all else is final if it has ended.
   const isUpgrading = await isUpgraderRunning(docker)
   const node = await requireHostNode(docker, hostName)
-  const [{ Arch: arch }, router, nodes, images] = await Promise.all([
+  const [{ Arch: arch }, router, nodes, packagesAt, images] = await Promise.all([
     docker.version(),
     findRouter(docker),
     listNodes(docker),
-    Promise.all([...IMAGE_NAMES, node.Image].map((name) => docker.inspectImage(name))),
+    readContainerPackageDate(docker, node),
+    Promise.all([...IMAGE_NAMES, node.Image].map((name) => inspectDated(docker, name))),
   ])
   return {
     arch,
-    node,
+    node: { ...node, packagesAt },
     tagged: images[0],
     images: images.filter((image) => image !== undefined),
     routerImage: router?.Image,
     hasBackup: findBackups(nodes, originalName(node)).length > 0,
     isUpgrading,
   }
+}
+
+const inspectDated = async (docker: Docker, name: string): Promise<DatedImage | undefined> => {
+  const image = await docker.inspectImage(name)
+  return image && { ...image, packagesAt: await readPackageDate(docker, image) }
 }
 
 export const isUpgraderRunning = async (docker: Docker): Promise<boolean> => {

@@ -26,11 +26,11 @@ export const stageImage = async (
   // The last host of each kind, which for one kind is the gateway: its engine needs no tunnel.
   const builders = new Map(receivers.map((host) => [host.installation.arch, host]))
   for (const [arch, builder] of builders) {
-    const found = chooseImage([...all].reverse(), arch, target)
+    const found = chooseImage([...all].reverse(), arch, target, receivers)
     const holder = found?.holder ?? builder
     const source = engineOf(gateway, holder)
     if (found) await source.tagImage(found.image.Id, STAGED_IMAGE)
-    else await build(source, builder, target, context)
+    else await build(source, builder, context)
     for (const host of receivers) {
       if (host.installation.arch === arch && host.id !== holder.id)
         await send(source, engineOf(gateway, host), host, context)
@@ -44,7 +44,6 @@ export const stageImage = async (
 const build = async (
   docker: Docker,
   { name, installation: { arch } }: InstalledHost,
-  { packagesSince }: UpgradeTarget,
   context: OperationContext,
 ): Promise<void> => {
   const root = findImageSources()
@@ -60,8 +59,8 @@ const build = async (
   context.err.line(
     printable(`building the image for ${arch} on ${name}; this takes a minute or two`),
   )
-  const renewsPackages = packagesSince !== undefined
-  await buildSerfnodeImage(docker, root, context, { name: STAGED_IMAGE, renewsPackages })
+  // The build cache may have older packages than a host.
+  await buildSerfnodeImage(docker, root, context, { name: STAGED_IMAGE, renewsPackages: true })
 }
 
 const send = async (

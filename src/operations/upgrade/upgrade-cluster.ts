@@ -1,6 +1,7 @@
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../lib/command-error.ts'
+import { describeError } from '../../lib/errors.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { VERSION } from '../../lib/version.ts'
 import { findImageSources } from '../base-image/base-image.ts'
@@ -9,6 +10,7 @@ import {
   buildIdentityOf,
   readBuildIdentity,
 } from '../base-image/build-identity.ts'
+import { MAX_PACKAGE_AGE_MS } from '../base-image/package-date.ts'
 import type { StreamingContext } from '../context.ts'
 import { engineOf } from '../hosts/address/host-addresses.ts'
 import { listVersionedHosts } from '../hosts/host-versions.ts'
@@ -18,6 +20,7 @@ import {
   isPending,
   type PlannedHost,
   planHosts,
+  planWithoutBuild,
 } from './plan-hosts.ts'
 import { hasOlderRouter } from './plan-upgrade.ts'
 import { removeEndedUpgrader, runUpgrader } from './run-upgrader.ts'
@@ -47,28 +50,32 @@ export const upgradeCluster = async (
   const gateway = await openGateway(context)
   const surveyed = await (dryRun ? surveyHosts(gateway) : surveyIdleHosts(gateway, context))
   const all = surveyed.filter((host) => 'installation' in host)
-  const packagesSince = routers ? Date.now() - CURRENT_PACKAGES_MS : undefined
-  const target = { ...(await findOwnBuild(all)), packagesSince }
+  const packagesSince = Date.now() - (routers ? CURRENT_PACKAGES_MS : MAX_PACKAGE_AGE_MS)
+  const target = { ...(await findOwnBuild(all)), packagesSince, renewsRouters: routers === true }
   const plans = planHosts(surveyed, names, target)
   for (const plan of plans) out.line(printable(describePlan(plan, target)))
   const hosts = plans.filter((plan) => 'steps' in plan)
   if (hosts.some(({ steps }) => steps.router))
     err.line('connections through a router end once, when it is replaced')
+  const problems = plans.flatMap((plan) =>
+    'problem' in plan ? `${plan.name} cannot be upgraded: ${plan.problem}` : [],
+  )
   if (!dryRun) {
     for (const host of hosts) await removeEndedUpgrader(engineOf(gateway, host))
-    await stageImage(
-      hosts.filter(({ steps }) => steps.node),
-      { gateway, all, target },
-      context,
-    )
-    await upgradeInTurn(hosts.filter(isPending), gateway, context)
+    let pending = hosts.filter(isPending)
+    const receivers = pending.filter(({ steps }) => steps.node)
+    await stageImage(receivers, { gateway, all, target }, context).catch((error: unknown) => {
+      const fallback = planWithoutBuild(receivers, all, target)
+      if (!fallback || context.signal.aborted) throw error
+      problems.push(`Debian's packages stay over 30 days old: ${describeError(error)}`)
+      pending = fallback.hosts
+      return stageImage(pending, { gateway, all, target: fallback.target }, context)
+    })
+    await upgradeInTurn(pending, gateway, context)
   }
   const hasChanged = !dryRun && hosts.some(isPending)
   if (!routers) noteOlderRouters(hasChanged ? await surveyHosts(gateway) : surveyed, context)
-  const skipped = plans.filter((plan) => 'problem' in plan)
-  if (skipped.length === 0) return
-  const lines = skipped.map(({ name, problem }) => `${name} cannot be upgraded: ${problem}`)
-  throw new CommandError('failed', lines.join('\n'))
+  if (problems.length > 0) throw new CommandError('failed', problems.join('\n'))
 }
 
 /** The command inside the image has no sources, and passes on an image of its version. */

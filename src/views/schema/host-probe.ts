@@ -12,7 +12,8 @@ export type ProbeTarget = {
 
 export type ProbeRequest =
   | { type: 'node'; targets: ProbeTarget[]; relay?: { address: string; port: number } | undefined }
-  | { type: 'hostNetwork'; targets: ProbeTarget[] }
+  /** The host's `/run` is mounted at `runDir`. */
+  | { type: 'hostNetwork'; targets: ProbeTarget[]; runDir: string }
   /** Without `server`, the container's own resolver is asked. */
   | { type: 'lookup'; name?: string; server?: string; port?: number }
 
@@ -55,6 +56,8 @@ export const PROBE_REPORT_SCHEMAS = {
     resolvers: v.array(v.object({ address: v.string(), reply: DnsReplySchema })),
     /** Whose NAT rules the firewall has. Absent if its rules cannot be read. */
     nat: v.optional(v.picklist(['engine', 'other', 'none'])),
+    /** Absent if the host's `/run` cannot be read. */
+    wantsReboot: v.optional(v.boolean()),
   }),
   lookup: v.object({ reply: DnsReplySchema }),
 }

@@ -88,7 +88,7 @@ describe('serfnode doctor', { skip: noLab() }, () => {
 
   test('passes a single host with a warning, and says what it could not check', async () => {
     const { code, stdout, stderr } = await commandOn(h1, ['doctor'], ENV)
-    assert.match(stdout, /^ok: h1: node, version, engine, nat, disk(, load)?$/m)
+    assert.match(stdout, /^ok: h1: node, version, packages, reboot, engine, nat, disk(, load)?$/m)
     assert.match(stdout, /^not checked: h1: service-names: no replica/m)
     assert.match(stdout, /^warning: h1: outside-names: no name server .*\n {2}fix: /m)
     assert.match(stderr, /^checking h1$/m)

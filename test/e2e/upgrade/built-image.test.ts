@@ -58,6 +58,7 @@ describe('serfnode upgrade, on a bare server that 1.9.4 has set up', { skip: noL
     writeFile(join(folder, name), `#!/bin/sh\nexec ${line} "$@"`, { mode: 0o755 })
   const startOf = (container: string) =>
     host.exec(`docker inspect -f '{{.State.StartedAt}}' ${container}`)
+  const outdated = new RegExp(`\\s${FAKE_VERSION}\\b`)
   const packageIn = (container: string) =>
     host.exec(`docker exec ${container} dpkg-query -W hostname`)
 
@@ -87,11 +88,12 @@ describe('serfnode upgrade, on a bare server that 1.9.4 has set up', { skip: noL
     await rm(folder, { recursive: true, force: true })
   })
 
-  test('builds the image there, and restarts neither the service nor the router', async () => {
+  test("builds the image there with Debian's current packages, and restarts neither the service nor the router", async () => {
     const starts = await startOf('shop-web-1 serfnode-router')
     assert.match(await shell('serfnode upgrade'), /building the image for \w+ on bare/)
     assert.equal(JSON.parse(await shell('serfnode host ls --json'))[0].version, VERSION)
     assert.equal(await startOf('shop-web-1 serfnode-router'), starts)
+    assert.doesNotMatch(await packageIn('serfnode-host'), outdated)
   })
 
   test('keeps the saved logs, the names of variables, and the deploys', async () => {
@@ -103,7 +105,6 @@ describe('serfnode upgrade, on a bare server that 1.9.4 has set up', { skip: noL
 
   test("--routers gives the router Debian's current packages", async () => {
     const start = await startOf('shop-web-1')
-    const outdated = new RegExp(`\\s${FAKE_VERSION}\\b`)
     assert.match(await packageIn('serfnode-router'), outdated)
     await shell('serfnode upgrade --routers')
     assert.doesNotMatch(await packageIn('serfnode-router'), outdated)

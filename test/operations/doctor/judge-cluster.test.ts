@@ -13,7 +13,7 @@ const assertFindings = (actual: Record<string, string>, expected: Record<string,
 describe('the judgement of hosts', () => {
   test('has a finding for each check of each host and each direction, all ok if healthy', () => {
     const { all, judge } = healthyCluster(3)
-    assert.equal(judgeCluster(all).length, 3 * 9 + 6 * 3)
+    assert.equal(judgeCluster(all).length, 3 * 11 + 6 * 3)
     assert.deepEqual(judge(), {})
   })
 
@@ -48,6 +48,28 @@ describe('the judgement of hosts', () => {
       'h1 disk': /^warning: the disk is nearly full; 50\.0 GB/,
       'h2 disk': /^failed/,
       'h2 version': /^warning: .*1\.5\.0.*1\.10\.0.*serfnode upgrade h2$/,
+    })
+  })
+
+  test('warns of packages that are over 30 days old, with the upgrade that renews them', () => {
+    const { host, judge } = healthyCluster(3)
+    const days = (count: number): number => count * 24 * 3_600_000
+    host('h1').engine.value!.packageAgeMs = { node: days(30), router: days(30) }
+    host('h2').engine.value!.packageAgeMs = { node: days(31) }
+    host('h3').engine.value!.packageAgeMs = { node: days(1), router: days(90) }
+    assertFindings(judge(), {
+      'h2 packages': /^warning: .* 31 days old in its node and HTTPS proxy; .*serfnode upgrade h2$/,
+      'h3 packages': /^warning: .* are 90 days old in its router; .*upgrade --routers h3$/,
+    })
+  })
+
+  test('warns of a server that wants a reboot, and passes none that cannot tell', () => {
+    const { host, judge } = healthyCluster(2)
+    host('h1').hostNetwork.value!.wantsReboot = true
+    host('h2').hostNetwork.value!.wantsReboot = undefined
+    assertFindings(judge(), {
+      'h1 reboot': /^warning: .*serfnode host reboot h1$/,
+      'h2 reboot': /^unchecked/,
     })
   })
 
@@ -220,7 +242,7 @@ test('the report prints one fix for all findings with that cause, and escapes na
   const text = formatFindings(judgeCluster(all), (_, plain) => plain).join('\n')
   assert.match(
     text,
-    /^(failed: .*\n){3} {2}fix: .*\n\n8 ok, 13 not checked, 0 warnings, 3 failed$/m,
+    /^(failed: .*\n){3} {2}fix: .*\n\n10 ok, 15 not checked, 0 warnings, 3 failed$/m,
   )
   assert.equal(text.includes('\x1b'), false)
 })

@@ -33,6 +33,7 @@ const observe = (id: string, others: readonly string[]): Observation => ({
     value: {
       version: '1.5.0',
       engineVersion: '28.5',
+      packageAgeMs: { node: 0, router: 0 },
       clockAheadMs: { min: -10, max: 10 },
       forwardsIpv4: true,
       isolatesContainers: false,
@@ -61,6 +62,7 @@ const observe = (id: string, others: readonly string[]): Observation => ({
       addresses: [addressOf(id)],
       resolvers: [{ address: '192.0.2.53', reply: 'no-address' }],
       nat: 'engine',
+      wantsReboot: false,
     },
   },
   tunnels: {

@@ -1,4 +1,4 @@
-import type { ContainerInspect, ImageInspect } from '../../../src/drivers/docker/client.ts'
+import type { DatedImage, Installation } from '../../../src/operations/upgrade/plan-upgrade.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
 
 export const imageOf = (version: string, labels: object = {}, fields: object = {}) =>
@@ -6,20 +6,22 @@ export const imageOf = (version: string, labels: object = {}, fields: object = {
     Id: `image-${version}`,
     Architecture: 'amd64',
     Created: '2026-01-01T00:00:00Z',
+    packagesAt: Date.parse('2026-01-01'),
     Config: { Labels: { [LABEL.image]: version, ...labels } },
     ...fields,
-  }) as unknown as ImageInspect
+  }) as unknown as DatedImage
 
 export const nodeOf = (
-  image: ImageInspect,
+  image: DatedImage,
   { Config, HostConfig, ...fields }: Record<string, object> = {},
 ) =>
   ({
     Id: 'a'.repeat(64),
     Image: image.Id,
+    packagesAt: image.packagesAt,
     Config: { ...image.Config, Image: 'serfnode', Hostname: 'a'.repeat(12), Env: [], ...Config },
     HostConfig: { NetworkMode: 'default', ...HostConfig },
     Mounts: [],
     NetworkSettings: { Networks: { bridge: {}, serfnode: {} } },
     ...fields,
-  }) as unknown as ContainerInspect
+  }) as unknown as Installation['node']

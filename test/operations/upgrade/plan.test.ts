@@ -1,12 +1,16 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import type { ImageInspect } from '../../../src/drivers/docker/client.ts'
 import { VERSION } from '../../../src/lib/version.ts'
-import { CONTENT_LABEL, PACKAGES_LABEL } from '../../../src/operations/base-image/build-identity.ts'
+import { CONTENT_LABEL } from '../../../src/operations/base-image/build-identity.ts'
 import { describeOutdatedHosts } from '../../../src/operations/hosts/host-versions.ts'
-import { describePlan, planHosts } from '../../../src/operations/upgrade/plan-hosts.ts'
+import {
+  describePlan,
+  planHosts,
+  planWithoutBuild,
+} from '../../../src/operations/upgrade/plan-hosts.ts'
 import {
   chooseImage,
+  type DatedImage,
   type Installation,
   type UpgradeTarget,
 } from '../../../src/operations/upgrade/plan-upgrade.ts'
@@ -16,14 +20,19 @@ import type { HostView } from '../../../src/views/placement-view.ts'
 import { capabilitiesOf } from '../../support/host-versions.ts'
 import { imageOf, nodeOf } from './fixtures.ts'
 
-const TARGET = { version: '1.9.0' }
-const ROUTERS = { ...TARGET, packagesSince: Date.parse('2026-06-01') }
+const TARGET = { version: '1.9.0', packagesSince: 0, renewsRouters: false }
+const RECENT = { ...TARGET, packagesSince: Date.parse('2026-06-01') }
+const ROUTERS = { ...RECENT, renewsRouters: true }
 const [old, current, newer] = [imageOf('1.6.0'), imageOf('1.9.0'), imageOf('1.10.0')]
-const renewed = imageOf('1.9.0', { [PACKAGES_LABEL]: '2026-06-02' }, { Id: 'renewed' })
+const renewed = imageOf('1.9.0', {}, { Id: 'renewed', packagesAt: Date.parse('2026-06-02') })
 
-const hostOf = (image: ImageInspect, changes: Partial<Installation> = {}) => {
+const hostOf = (image: DatedImage, changes: Partial<Installation> = {}) => {
   const installation = { node: nodeOf(image), tagged: image, images: [image], routerImage: old.Id }
-  return { id: 'id', name: 'h1', installation: { ...installation, ...changes } } as InstalledHost
+  return {
+    id: 'id',
+    name: 'h1',
+    installation: { arch: 'amd64', ...installation, ...changes },
+  } as InstalledHost
 }
 
 const plan = (host: InstalledHost, target: UpgradeTarget = TARGET): string =>
@@ -49,7 +58,7 @@ describe('the plan of an upgrade', () => {
   test('with --routers wants current packages in the node, and then in the router', () => {
     assert.equal(
       plan(hostOf(current, { routerImage: current.Id }), ROUTERS),
-      'h1: 1.9.0, new image, new router',
+      "h1: 1.9.0, new image, Debian's current packages, new router",
     )
     assert.equal(plan(hostOf(renewed), ROUTERS), 'h1: 1.9.0, new router')
     for (const routerImage of [renewed.Id, undefined])
@@ -75,9 +84,42 @@ describe('the plan of an upgrade', () => {
 
   test('takes the fitting image with the latest packages from any host', () => {
     const hosts = [old, current, renewed, newer].map((image) => hostOf(image))
-    assert.equal(chooseImage(hosts, 'amd64', TARGET)?.image, renewed)
-    assert.equal(chooseImage(hosts, 'arm64', TARGET), undefined)
-    assert.equal(chooseImage([hostOf(current)], 'amd64', ROUTERS), undefined)
+    assert.equal(chooseImage(hosts, 'amd64', TARGET, [])?.image, renewed)
+    assert.equal(chooseImage(hosts, 'arm64', TARGET, []), undefined)
+    assert.equal(chooseImage([hostOf(current)], 'amd64', ROUTERS, []), undefined)
+  })
+
+  test('renews old packages without a new version, and keeps the router', () => {
+    assert.equal(plan(hostOf(current), RECENT), "h1: 1.9.0, new image, Debian's current packages")
+    assert.equal(plan(hostOf(renewed), RECENT), 'h1: 1.9.0, up to date')
+  })
+
+  const patched = imageOf('1.6.0', {}, { packagesAt: current.packagesAt + 1 })
+
+  test('takes no image with older packages than a receiver of its processor has', () => {
+    const choose = (...receivers: InstalledHost[]) =>
+      chooseImage([hostOf(current)], 'amd64', TARGET, receivers)?.image
+    assert.equal(choose(hostOf(old)), current)
+    assert.equal(choose(hostOf(old), hostOf(patched)), undefined)
+    assert.equal(choose(hostOf(patched, { arch: 'arm64' })), current)
+  })
+
+  test('falls back on an old image of the new version, if that is a step forward', () => {
+    const fallBack = (images: DatedImage[], target = RECENT, held = current) => {
+      const hosts = images.map((image) => ({
+        ...hostOf(image),
+        steps: { node: true, router: false },
+      }))
+      return planWithoutBuild(hosts, [hostOf(held)], target)?.hosts.map(
+        ({ installation }) => installation.node.Image,
+      )
+    }
+    assert.deepEqual(fallBack([old, current]), [old.Id])
+    assert.equal(fallBack([current]), undefined)
+    assert.equal(fallBack([patched]), undefined)
+    assert.equal(fallBack([old], ROUTERS), undefined)
+    assert.equal(fallBack([old], RECENT, old), undefined)
+    assert.equal(fallBack([old], RECENT, renewed), undefined)
   })
 })
 

@@ -5,7 +5,7 @@ import { argument, defineCommand, option } from '../../command.ts'
 export const upgrade = defineCommand<UpgradeOptions & { onHost?: string }>({
   summary: 'give every host the version of this command',
   description:
-    'Replaces the node of one host at a time, while the services keep running. At a failure it restores that node, and stops. It needs no Compose file, and no login to the other hosts. See docs/operate/upgrading.md.',
+    "Replaces the node of one host at a time, while the services keep running. At a failure it restores that node, and stops. It also renews Debian's packages in the node and the HTTPS proxy, when it builds an image or they are over 30 days old. It needs no Compose file, and no login to the other hosts. See docs/operate/upgrading.md.",
   arguments: [argument('[hosts...]', 'only these hosts')],
   options: [
     option(
