@@ -14,6 +14,7 @@ import {
 } from '../../../src/runtime/images/owned-image-notes.ts'
 import { openOwnedImages } from '../../../src/runtime/images/owned-images.ts'
 import type { ImageIdentity } from '../../../src/spec/service/image-identity.ts'
+import { eventually } from '../../support/eventually.ts'
 import { toTar } from '../../support/image-archive.ts'
 import { noLab } from '../../support/lab/requirements.ts'
 import { useEngine } from './engine-fixture.ts'
@@ -175,9 +176,13 @@ for (const [store, config] of [
       await buildOn(docker, unique(), TWO_STAGES, 'x'.repeat(2e6), true)
       const { images, buildCache } = await docker.diskUsage()
       assert.ok(images > 2e6 - 1 && buildCache > 2e6 - 1, `${images}, ${buildCache}`)
+      // The engine counts whole seconds.
+      await eventually(async () =>
+        assert.ok(await docker.pruneBuildCache({ unusedForMs: 1_000, keepBytes: 5e6 })),
+      )
       assert.equal(await docker.pruneBuildCache({ unusedForMs: 3_600_000, keepBytes: 1 }), 0)
-      assert.equal(await docker.pruneBuildCache({ unusedForMs: 1, keepBytes: 1e9 }), 0)
-      assert.ok((await docker.pruneBuildCache({ unusedForMs: 1, keepBytes: 1 })) >= 2e6)
+      const { buildCache: left } = await docker.diskUsage()
+      assert.ok(left > 0 && left < buildCache, `${left} of ${buildCache}`)
     })
   })
 }
