@@ -6,6 +6,7 @@ import {
   buildIdentityOf,
   isNewerVersion,
   isSameBuild,
+  packagesFetchedAt,
 } from '../base-image/build-identity.ts'
 
 /** `packagesAt`: when its Debian packages were fetched, in Unix ms. */
@@ -56,11 +57,13 @@ export const findUpgradeObstacle = (
     : undefined
 }
 
+/** `--routers` trusts only the label: without it, the packages of the base image were not upgraded. */
 export const meetsTarget = (
   subject: Installation['node'] | DatedImage,
   target: UpgradeTarget,
 ): boolean =>
-  isSameBuild(buildIdentityOf(subject), target) && subject.packagesAt >= target.packagesSince
+  isSameBuild(buildIdentityOf(subject), target) &&
+  (target.renewsRouters ? packagesFetchedAt(subject) : subject.packagesAt) >= target.packagesSince
 
 /** The image may still be older than the node: the command inside an image cannot rebuild it. */
 export const isUpgradeFor = (node: ContainerInspect, image: ImageInspect): boolean =>

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { VERSION } from '../../../src/lib/version.ts'
-import { CONTENT_LABEL } from '../../../src/operations/base-image/build-identity.ts'
+import { CONTENT_LABEL, PACKAGES_LABEL } from '../../../src/operations/base-image/build-identity.ts'
 import { describeOutdatedHosts } from '../../../src/operations/hosts/host-versions.ts'
 import {
   describePlan,
@@ -24,7 +24,11 @@ const TARGET = { version: '1.9.0', packagesSince: 0, renewsRouters: false }
 const RECENT = { ...TARGET, packagesSince: Date.parse('2026-06-01') }
 const ROUTERS = { ...RECENT, renewsRouters: true }
 const [old, current, newer] = [imageOf('1.6.0'), imageOf('1.9.0'), imageOf('1.10.0')]
-const renewed = imageOf('1.9.0', {}, { Id: 'renewed', packagesAt: Date.parse('2026-06-02') })
+const renewed = imageOf(
+  '1.9.0',
+  { [PACKAGES_LABEL]: '2026-06-02' },
+  { Id: 'renewed', packagesAt: Date.parse('2026-06-02') },
+)
 
 const hostOf = (image: DatedImage, changes: Partial<Installation> = {}) => {
   const installation = { node: nodeOf(image), tagged: image, images: [image], routerImage: old.Id }
@@ -63,6 +67,12 @@ describe('the plan of an upgrade', () => {
     assert.equal(plan(hostOf(renewed), ROUTERS), 'h1: 1.9.0, new router')
     for (const routerImage of [renewed.Id, undefined])
       assert.equal(plan(hostOf(renewed, { routerImage }), ROUTERS), 'h1: 1.9.0, up to date')
+  })
+
+  test('with --routers also renews an image that was just built on an older base', () => {
+    const fresh = imageOf('1.9.0', {}, { packagesAt: renewed.packagesAt })
+    assert.equal(plan(hostOf(fresh), RECENT), 'h1: 1.9.0, up to date')
+    assert.equal(plan(hostOf(fresh), ROUTERS), 'h1: 1.9.0, new image, new router')
   })
 
   test('never downgrades a node or an image', () => {
