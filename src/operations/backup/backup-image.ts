@@ -33,15 +33,15 @@ export const ensureBackupImage = async (
   request: ImageRequest,
   progress: Progress,
   signal: AbortSignal,
-): Promise<{ name: string; image: ImageInspect; isNew: boolean }> => {
+): Promise<{ name: string; image: ImageInspect }> => {
   const { docker, base, repository } = request
   const name = await nameBackupImage(request)
   const existing = await docker.inspectImage(name)
-  if (existing) return { name, image: existing, isNew: false }
+  if (existing) return { name, image: existing }
   progress.update(`building ${name}, with Debian's restic`)
   const buildArgs = { BASE: base, PACKAGES: needsRclone(repository) ? 'restic rclone' : 'restic' }
   await buildFromText(docker, DOCKERFILE, { tag: name, buildArgs }, signal).finally(progress.done)
   const image = await docker.inspectImage(name)
   if (!image) throw new CommandError('failed', `${name} is gone after its build`)
-  return { name, image, isNew: true }
+  return { name, image }
 }

@@ -8,6 +8,7 @@ import { BACKUP_SERVICE, type BackupSettings } from '../../spec/service/backup.t
 import { DEFAULT_PLACEMENT, type ServiceSpec } from '../../spec/service/service-spec.ts'
 import { withCapabilityConstraints } from '../../spec/versions/capabilities.ts'
 import type { ClusterConnection } from '../images/cluster-images.ts'
+import { withImageReports } from '../images/report-images.ts'
 import { DEFAULT_DOCKER_SOCKET } from '../run-node/host-path.ts'
 import { PENDING_IMAGE_ID } from '../up/observe/image-recorder.ts'
 import type { ObserveDeps } from '../up/observe/means.ts'
@@ -40,7 +41,12 @@ export const observeBackupJob = async (
   const name = await nameBackupImage(request)
   const found = supplier?.isPretended
     ? await host.docker.inspectImage(name)
-    : (await ensureBackupImage(request, progress, context.signal)).image
+    : await withImageReports(
+        host.docker,
+        { isForDeploy: true, context },
+        async (docker) =>
+          (await ensureBackupImage({ ...request, docker }, progress, context.signal)).image,
+      )
   const image = found ? { ...pending, id: found.Id, mark: imageFingerprint(found) } : pending
   return toBackupSpec(project, settings, { name, image, socket: request.socket })
 }

@@ -10,6 +10,7 @@ import { startAttachedHelper } from '../../runtime/attached-helper.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { BackupSettings } from '../../spec/service/backup.ts'
 import type { OperationContext } from '../context.ts'
+import { withImageReports } from '../images/report-images.ts'
 import { DEFAULT_DOCKER_SOCKET } from '../run-node/host-path.ts'
 import { ensureBackupImage } from './backup-image.ts'
 import { readBackupSettings } from './backup-settings.ts'
@@ -46,11 +47,16 @@ export const openWorker = async (
   context: OperationContext,
 ): Promise<BackupWorker> => {
   const { err, signal } = context
-  const { socket, ...engine } = await inspectWorkerHost(host)
-  const { name: image } = await ensureBackupImage(
-    { ...engine, repository: settings.repository },
-    createProgress(err),
-    signal,
+  const { socket, base } = await inspectWorkerHost(host)
+  const { name: image } = await withImageReports(
+    host.docker,
+    { isForDeploy: false, context },
+    (docker) =>
+      ensureBackupImage(
+        { docker, base, repository: settings.repository },
+        createProgress(err),
+        signal,
+      ),
   )
   const spec = {
     purpose: 'backup',

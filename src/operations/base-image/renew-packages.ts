@@ -1,10 +1,7 @@
-import { Readable } from 'node:stream'
-import { pack } from 'tar-stream'
-import type { BuildProgress, Docker } from '../../drivers/docker/client.ts'
+import type { Docker } from '../../drivers/docker/client.ts'
 import { removeReplaced } from './build-base-image.ts'
+import { buildFromText } from './build-from-text.ts'
 import { PACKAGES_LABEL } from './build-identity.ts'
-import { buildImage } from './build-image.ts'
-import { explainFailedStep } from './explain-failed-step.ts'
 
 export const RENEWED_BASE = 'serfnode-base:renewed'
 
@@ -27,23 +24,11 @@ export const renewPackages = async (
   { note, signal }: { note: (step: string) => void; signal: AbortSignal },
 ): Promise<string> => {
   note("fetching Debian's current packages")
-  const context = (): Readable => {
-    const tar = pack()
-    tar.entry({ name: 'Dockerfile' }, DOCKERFILE)
-    tar.finalize()
-    return Readable.from(tar)
-  }
   const labels = { [PACKAGES_LABEL]: new Date().toISOString() }
   const options = { tag: RENEWED_BASE, buildArgs: { BASE: base }, labels, noCache: true }
   const earlier = await docker.listImages({ labels: [PACKAGES_LABEL, STRIP_STAGE_LABEL] })
   const previous = await docker.inspectImage(RENEWED_BASE)
-  let output = ''
-  const onProgress = ({ stream = '' }: BuildProgress): void => {
-    output += stream
-  }
-  await buildImage(docker, context, options, { onProgress, signal }).catch((error: unknown) => {
-    throw explainFailedStep(error, output)
-  })
+  await buildFromText(docker, DOCKERFILE, options, signal)
   // No build can take these from the cache again.
   for (const { Id } of [...earlier, ...(previous ? [previous] : [])])
     await removeReplaced(docker, Id)

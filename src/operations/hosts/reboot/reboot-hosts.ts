@@ -52,7 +52,7 @@ export const rebootHosts = async (options: RebootOptions, context: StreamingCont
   const isResumed = due.some(({ labels }) => isRebootBegun(labels))
   refuseOlderHosts(
     placement.hosts.filter(({ left }) => !left),
-    '1.15.0',
+    '1.16.0',
     'for host reboot',
   )
   if (!isResumed) assertHealthy(placement)

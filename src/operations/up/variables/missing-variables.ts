@@ -40,6 +40,8 @@ const findMissingVariables = async (
   selected: readonly string[],
   readStored: () => Promise<UpPreview | undefined>,
 ): Promise<MissingVariable[]> => {
+  // In a dry run, each variable of the command would seem lost.
+  if (project.source.skippedEnvCommand) return []
   const services = new Map(selected.map((name) => [name, findServiceSources(project, name)]))
   const projectWide = [findAlertSources(project), findDnsSources(project)]
   if (services.size === 0 || ![...services.values(), ...projectWide].some(mayMissVariables))

@@ -41,6 +41,18 @@ top level:
     acme_dns: { provider: cloudflare, environment: { TOKEN: a }, image: lego, resolvers: [192.0.2.1] }
   - alerts: { ${RECEIVERS.join(', ')} }
   - env_command: [sops, decrypt, secrets.env]
+  - backup: { to: "", keep: all }
+  - backup:
+      to: s3:https://s3.example.com/bucket
+      cron: "30 3 * * *"
+      timezone: Europe/Berlin
+      keep: { last: 1, hourly: 1, daily: 1, weekly: 1, monthly: 1, yearly: 1 }
+      environment: { RESTIC_PASSWORD: secret }
+      secrets: [key]
+      options: [--limit-upload=5000]
+      exclude: [./logs]
+      rehearse: 24h
+      timeout: 1h
   - { restart_unhealthy: never, acme_dns: { provider: exec, environment: [A=b] } }
 service:
   - on_cut: both
@@ -63,6 +75,8 @@ service:
         allow: 10.0.0.0/8
         certificate: pem
   - { schedule: "@daily", autoscale: { min: 1, max: 2, connections: 50 }, ingress: shop.example.com, members: true }
+  - backup: false
+  - backup: { dump: pg_dump, restore: [pg_restore] }
   - { ingress: { url: shop.example.com/api, port: 80, ${ROUTE_KEYS.join(', ')} } }
 volume:
   - standby: 5m
