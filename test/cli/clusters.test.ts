@@ -190,7 +190,7 @@ describe('a file that names its cluster', () => {
     }
     // None of them gives up a project's data. A new command that does must not join this list.
     const expected = [
-      'host add, host drain, host undrain, host label, host address, host set, host reset',
+      'host add, host drain, host undrain, host reboot, host label, host address, host set, host reset',
       'host takeover, upgrade, leave, rebalance, keys, kv, build, run, deploy, drain, undrain',
       'rm, gc, event, lead, alerts test, open',
     ]
