@@ -10,8 +10,7 @@ export const HELP_GROUPS: readonly HelpGroup[] = [
   {
     title: 'Apps',
     rows: [
-      [['up', 'down'], 'deploy or update a Compose project; remove it'],
-      [['history', 'rollback'], 'list the releases; return to an earlier one'],
+      [['up', 'down', 'history', 'rollback'], 'deploy; remove; list releases; return to one'],
       [['start', 'stop', 'restart', 'scale'], 'control services, and their number of replicas'],
       [['exec', 'forward'], 'run a command in a service; reach its port'],
       [

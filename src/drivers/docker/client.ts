@@ -5,7 +5,6 @@ import { type ArchiveApi, createArchiveApi } from './api/archive.ts'
 import { type AttachApi, createAttachApi } from './api/attach.ts'
 import { type BuildApi, createBuildApi } from './api/build.ts'
 import { type ContainerApi, createContainerApi } from './api/containers.ts'
-import { createDiskUsageApi, type DiskUsageApi } from './api/disk-usage.ts'
 import { createDistributionApi, type DistributionApi } from './api/distribution.ts'
 import { createEventApi, type EventApi } from './api/events.ts'
 import { createExecApi, type ExecApi } from './api/exec.ts'
@@ -17,17 +16,22 @@ import { createNetworkApi, type NetworkApi } from './api/networks.ts'
 import { createPullApi, type PullApi } from './api/pull.ts'
 import { createReadTextApi, type ReadTextApi } from './api/read-text.ts'
 import { createStatsApi, type StatsApi } from './api/stats.ts'
-import { createSystemApi, type SystemApi } from './api/system.ts'
+import {
+  createDiskUsageApi,
+  createSystemApi,
+  type DiskUsageApi,
+  type SystemApi,
+} from './api/system.ts'
 import { createVolumeApi, type VolumeApi } from './api/volumes.ts'
 import type { CredentialStore } from './credentials.ts'
 import { type EngineEndpoint, unixEndpoint } from './endpoint/endpoint.ts'
 import { createConnection, type EngineConnection } from './transport/connection.ts'
 
 export type { BuildProgress, ImageBuildOptions } from './api/build.ts'
-export type { DiskUsage } from './api/disk-usage.ts'
 export type { DockerEvent } from './api/events.ts'
 export type { ImageHistoryEntry, ImageInspect } from './api/images.ts'
 export type { DockerNetwork } from './api/networks.ts'
+export type { DiskUsage } from './api/system.ts'
 export type { DockerVolume } from './api/volumes.ts'
 export type * from './container-types.ts'
 export { DockerError, isDockerError } from './errors.ts'

@@ -33,9 +33,7 @@ export const chooseBackup = (
     const hint = choices.map((backup) => [
       {
         text: `${describeBackup(backup)}${backup.lacks.length > 0 ? `, without ${backup.lacks.join(', ')}` : ''}`,
-        command: ['serfnode backup restore', service, '--from', backup.id]
-          .filter(Boolean)
-          .join(' '),
+        command: `serfnode backup restore ${service ? `${service} ` : ''}--from ${backup.id}`,
       },
     ])
     throw new CommandError('conflict', `${reason}; choose one`, { hint })

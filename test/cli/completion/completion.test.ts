@@ -54,6 +54,7 @@ describe('bash completion', () => {
       'rm',
       'drain',
       'undrain',
+      'reboot',
       'label',
       'address',
       'set',

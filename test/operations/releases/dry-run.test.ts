@@ -12,7 +12,8 @@ import { version } from '../../scheduler/releases/fixtures.ts'
 describe('--dry-run', () => {
   test('is refused by every command that does not honour it, before it connects', async () => {
     const others = Object.keys(COMMANDS).filter(
-      (name) => !/^(up|gc|upgrade|host rm|forget|compose (up|down|stop|restart|pull))$/.test(name),
+      (name) =>
+        !/^(up|gc|upgrade|host (rm|reboot)|forget|compose (up|down|stop|restart|pull))$/.test(name),
     )
     for (const name of others) {
       const words = name.split(' ')

@@ -4,10 +4,8 @@ import { CommandError } from '../../../lib/command-error.ts'
 import { toServiceKey } from '../../../lib/replica-key.ts'
 import { type Backup, sizeOf } from '../../../operations/backup/backup-catalog.ts'
 import { openWorker, requireBackupSettings } from '../../../operations/backup/open-worker.ts'
-import {
-  type BackupRestoreRequest,
-  restoreBackup,
-} from '../../../operations/backup/restore-backup.ts'
+import { restoreBackup } from '../../../operations/backup/restore-backup.ts'
+import type { BackupRestoreRequest } from '../../../operations/backup/restore-steps.ts'
 import {
   type ProjectOptions,
   requireProject,

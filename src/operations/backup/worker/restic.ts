@@ -3,6 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import type { Readable, Writable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import * as v from 'valibot'
+import { embedScript } from '../../../lib/embed-script.ts'
 import { SerfnodeError } from '../../../lib/errors.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { deadlineSignal } from '../../../lib/time.ts'
@@ -22,8 +23,7 @@ const KILL_AFTER_MS = 5_000
 const MAX_ERROR_LENGTH = 4_000
 /** restic groups snapshots by host, and the job moves between hosts. */
 const HOST = 'serfnode'
-/** restic would take a closed pipe for the end of the data. So this command fails unless a line follows on another. */
-const FEEDER = ['sh', '-c', 'cat <&3 && read -r _ <&4']
+const FEEDER = ['sh', '-c', embedScript('./feed-restic.sh', import.meta.url)]
 
 const RETRY = /retrying after/
 

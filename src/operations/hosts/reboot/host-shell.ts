@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises'
 import { text } from 'node:stream/consumers'
 import type { Docker } from '../../../drivers/docker/client.ts'
 import { CommandError } from '../../../lib/command-error.ts'
+import { embedScript } from '../../../lib/embed-script.ts'
 import { deadlineSignal } from '../../../lib/time.ts'
 import { runAttachedHelper, startAttachedHelper } from '../../../runtime/attached-helper.ts'
 
@@ -11,6 +12,8 @@ export type HostShell = { docker: Docker; image: string; name: string }
 
 export const DEFAULT_REBOOT_COMMAND = 'reboot'
 
+const FIND_PROGRAM = embedScript('./find-program.sh', import.meta.url)
+const RUN_REBOOT = embedScript('./run-reboot.sh', import.meta.url)
 const TIMEOUT_MS = 30_000
 const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
 const BOOT_FILES = ['/proc/sys/kernel/random/boot_id', '/proc/1/stat']
@@ -63,7 +66,7 @@ export const readOwnBootId = (): Promise<string | undefined> =>
 /** Looks for the command's program, and does not run it. */
 export const requireProgram = async (shell: HostShell, command: string, signal: AbortSignal) => {
   const [program = ''] = command.trim().split(/\s/)
-  if (await runOnHost(shell, ['sh', '-c', 'command -v "$1" || true', 'sh', program], signal)) return
+  if (await runOnHost(shell, ['sh', '-c', FIND_PROGRAM, 'sh', program], signal)) return
   throw new CommandError('not-found', `it has no program ${program}`, {
     hint: 'give the command that reboots it with --command',
   })
@@ -79,7 +82,7 @@ export const explainRefusal = (output: string): string | undefined => {
 
 /** Throws only if the command is known to have failed: a shutdown ends the helper and the connection. */
 export const sendReboot = async (shell: HostShell, command: string, signal: AbortSignal) => {
-  const argv = ['sh', '-c', 'sh -c "$1" </dev/null 2>&1; printf "\\nexit=%s" "$?"', 'sh', command]
+  const argv = ['sh', '-c', RUN_REBOOT, 'sh', command]
   const limit = deadlineSignal(TIMEOUT_MS, signal)
   const { output, close } = await startAttachedHelper(shell.docker, toHelper(shell, argv), limit)
   const refusal = await text(output)

@@ -11,9 +11,9 @@ export const warnOfUntriedBackup = ({
   const job = cluster.jobs?.find((each) => each.project === project.name && each.backup)
   return specs[BACKUP_SERVICE]?.schedule?.backup && !job?.backup?.last_good
     ? [
-        warning(
-          'no backup of this deployment has succeeded yet', [{ text: 'once it is up, take the first with', command: 'serfnode backup now' }]
-        ),
+        warning('no backup of this deployment has succeeded yet', [
+          { text: 'once it is up, take the first with', command: 'serfnode backup now' },
+        ]),
       ]
     : []
 }

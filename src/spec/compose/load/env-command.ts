@@ -34,10 +34,12 @@ export const envCommandError = (at: SourceLocation, message: string): ConfigErro
 
 /** What `.env` would get a warning for is refused here, since it would deploy a damaged secret. */
 export const parseCommandOutput = (text: string, { at }: EnvCommand, shell: Variables) => {
-  const refuse = ({ line, message }: ConfigProblem): never => {
-    // The parser quotes nothing, except for `${NAME:?why}`, which may be part of a password.
-    const reason = message.startsWith('the variable ') ? 'put its value in single quotes' : message
-    throw envCommandError(at, `line ${line} of its output: ${reason}`)
+  const refuse = ({ line }: ConfigProblem): never => {
+    // The parser's message could quote part of a password, as for `${NAME:?why}`.
+    throw envCommandError(
+      at,
+      `line ${line} of its output: expected NAME=value, with single quotes around a value that has $ or quotes`,
+    )
   }
   const diagnostics = { ...createDiagnostics(), problem: refuse, warning: refuse }
   const variables = parseDotEnv('', text, { lookup: lookUpIn(shell), diagnostics })

@@ -41,7 +41,7 @@ top level:
     acme_dns: { provider: cloudflare, environment: { TOKEN: a }, image: lego, resolvers: [192.0.2.1] }
   - alerts: { ${RECEIVERS.join(', ')} }
   - env_command: [sops, decrypt, secrets.env]
-  - backup: { to: "", keep: all }
+  - backup: { to: "rest:https://example.com", keep: all }
   - backup:
       to: s3:https://s3.example.com/bucket
       cron: "30 3 * * *"
@@ -134,7 +134,7 @@ test('the samples have every key of x-serfnode, and parser and schema take them'
 test('the schema refuses a typo in any key, as the parser does', () => {
   // Users choose the names of variables and headers.
   const keys = SPOTS.filter(
-    ({ key, path }) => !/^\d|TOKEN/.test(key) && path.at(-2) !== 'response_headers',
+    ({ key, path }) => !/^\d|TOKEN|PASSWORD/.test(key) && path.at(-2) !== 'response_headers',
   )
   for (const { place, key, value, replace, label } of keys) {
     const typo = replace(value, `q${key}`)

@@ -14,7 +14,14 @@ import { toSpecsWithoutPaths } from '../../../policies/risks/compose-specs.ts'
 import { loadProject } from '../load-project.ts'
 import { isValidFile, listYamlBlocks, read } from './judges.ts'
 
-const env = { NTFY_URL: 'https://a.test', HEARTBEAT_URL: 'https://b.test', CF_DNS_API_TOKEN: 'a' }
+const env = {
+  NTFY_URL: 'https://a.test',
+  HEARTBEAT_URL: 'https://b.test',
+  CF_DNS_API_TOKEN: 'a',
+  BACKUP_PASSWORD: 'a',
+  S3_KEY: 'a',
+  S3_SECRET: 'a',
+}
 
 test('nothing is generated unless the parsers and the descriptions know the same keys', () => {
   const { schedule, ...others } = SETTING_DOCS

@@ -1,0 +1,2 @@
+# Prints the path of the program $1, or nothing.
+command -v "$1" || true
