@@ -1,8 +1,9 @@
 // Reads `x-serfnode.backup` of a project, and supplies its defaults.
+import { posix } from 'node:path'
 import { type LoadedProject, variablesFor } from '../../spec/compose/load/open-project.ts'
 import { type Finding, findIf } from '../../spec/compose/parse/context.ts'
 import type { ComposeBackup } from '../../spec/compose/policy-model.ts'
-import { toRelativePath } from '../../spec/compose/project-paths.ts'
+import { listProjectMounts } from '../../spec/compose/project-paths.ts'
 import { toMilliseconds } from '../../spec/compose/units.ts'
 import { BACKUP_SERVICE, type BackupSettings } from '../../spec/service/backup.ts'
 import { readSecretText } from '../project/service-files.ts'
@@ -39,22 +40,39 @@ export const readBackupSettings = async (
       services.flatMap(([name, own]) => (typeof own === 'object' ? [[name, own]] : [])),
     ),
     skipped: services.flatMap(([name, own]) => (own === false ? name : [])),
-    exclude: exclude.map((entry) =>
-      entry.startsWith('.')
-        ? toRelativePath('/project', `/project/${entry}`)
-        : (project.volumes?.[entry]?.name ?? entry.replace(/(.)\/+$/, '$1')),
-    ),
+    exclude: exclude.flatMap((entry) => resolveExcluded(project, entry) ?? []),
   }
+}
+
+/** A volume's full name, or a path as the services' mounts give it. Undefined if the project has no such thing. */
+const resolveExcluded = (project: LoadedProject, entry: string): string | undefined => {
+  const { name, volumes, source } = project
+  if (/^[./]/.test(entry)) {
+    const absolute = posix.resolve(source.directory, entry)
+    const mount = listProjectMounts(project).find((each) => posix.resolve(each.source) === absolute)
+    return mount && (mount.path ?? mount.source)
+  }
+  // The model lacks a volume that only a service of another profile mounts.
+  if (source.nodeAt(['volumes', entry])) return volumes?.[entry]?.name ?? `${name}_${entry}`
+  // That of a removed service is known only by its full name.
+  return entry.startsWith(`${name}_`) ? entry : undefined
 }
 
 const findMistakes = (
   project: LoadedProject,
-  { environment = {}, secrets = [] }: ComposeBackup,
+  { environment = {}, secrets = [], exclude = [] }: ComposeBackup,
 ): Finding[] => [
   ...findIf(
     !environment['RESTIC_PASSWORD'] && !environment['RESTIC_PASSWORD_FILE'],
     ['x-serfnode', 'backup', 'environment'],
     'expected a value for RESTIC_PASSWORD, which encrypts the backups; is its variable set?',
+  ),
+  ...exclude.flatMap((entry) =>
+    findIf(
+      resolveExcluded(project, entry) === undefined,
+      ['x-serfnode', 'backup', 'exclude'],
+      `${entry} is no volume of the project, and no mounted path of a host such as ./logs`,
+    ),
   ),
   ...secrets.flatMap((name) =>
     findIf(

@@ -14,6 +14,7 @@ import { type LabReceiver, startReceiver } from '../../support/lab/receiver.ts'
 import { noLab } from '../../support/lab/requirements.ts'
 import { buildBackupImage, type S3Server, startS3Server } from '../../support/lab/s3-server.ts'
 import { serving, up } from '../../support/lab/shop.ts'
+import { openSsh } from '../../support/lab/ssh.ts'
 
 type Listed = { id: string; kind: string; series: string }
 
@@ -188,6 +189,22 @@ describe('backups to a real S3 server', { skip: noLab() }, () => {
       /cannot be read back/,
     )
     await untilEqual(() => inWeb('cat /uploads/latest'), 'kept')
+  })
+
+  test('can go to a server with SFTP, with its key in a secret', async () => {
+    const { key, knownHosts } = await openSsh(lab)
+    const settings = snippet('reference/backups.md', 'Storage that needs a file', 'yaml').replace(
+      'backup@203.0.113.50:/backups',
+      `root@${lab.host('h2').address}:/srv/backups`,
+    )
+    await h1.write('/srv/shop/sftp.yaml', settings)
+    await follow(`cp ${key} backup_key; cp ${knownHosts} known_hosts`)
+    const files = 'export BACKUP_PASSWORD=secret COMPOSE_FILE=compose.yaml:sftp.yaml'
+    assert.match(
+      await follow(`${files}; serfnode up; serfnode backup now; serfnode backup ls`),
+      /complete .*was read back whole$/,
+    )
+    assert.match(await lab.host('h2').exec(['ls', '/srv/backups/shop']), /snapshots/)
   })
 
   test('that have vanished from the bucket are an alert', async () => {

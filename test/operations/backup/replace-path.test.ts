@@ -1,4 +1,4 @@
-// @test tier=fast needs=rsync
+// @test tier=slow needs=rsync
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { describe, test } from 'node:test'

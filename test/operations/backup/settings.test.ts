@@ -19,13 +19,13 @@ const read = async (...args: Parameters<typeof load>) => readBackupSettings(awai
 
 describe('x-serfnode.backup', () => {
   test('has defaults, and collects the keys of the services of all profiles', async () => {
-    const services = `web: { image: app, volumes: ["cache:/c"] }, etcd: { image: app, x-serfnode: { backup: false } },
-      db: { image: app, profiles: [x], x-serfnode: { backup: { dump: "a | b", restore: [c, d] } } }`
-    const keys = `${KEYS}, exclude: [cache, ./logs/, /srv/x/], secrets: [key]`
+    const services = `web: { image: app, volumes: ["cache:/c", "./logs:/l", "/srv/x:/x"] }, etcd: { image: app, x-serfnode: { backup: false } },
+      db: { image: app, profiles: [x], volumes: ["wal:/w"], x-serfnode: { backup: { dump: "a | b", restore: [c, d] } } }`
+    const keys = `${KEYS}, exclude: [cache, wal, shop_old, ./logs/, /srv/x/], secrets: [key]`
     const settings = await read(
       keys,
       services,
-      'volumes: { cache: }\nsecrets: { key: { environment: KEY } }',
+      'volumes: { cache: , wal: }\nsecrets: { key: { environment: KEY } }',
     )
     assert.deepEqual(parseBackupSettings(settings), {
       project: 'shop',
@@ -38,7 +38,7 @@ describe('x-serfnode.backup', () => {
       timeout: 12 * 3_600_000,
       commands: { db: { dump: ['sh', '-ec', 'a | b'], restore: ['c', 'd'] } },
       skipped: ['etcd'],
-      exclude: ['shop_cache', './logs', '/srv/x'],
+      exclude: ['shop_cache', 'shop_wal', 'shop_old', './logs', '/srv/x'],
     })
   })
 
@@ -51,6 +51,8 @@ describe('x-serfnode.backup', () => {
       ],
       [['to: "s3:x", environment: [[hunter2]]'], /:2:.*expected a map of up to 50 variables/],
       [[`${KEYS}, keep: { daily: 0 }`], /:2:.*daily/],
+      [[`${KEYS}, exclude: [upload]`], /:2:.*upload is no volume/],
+      [[`${KEYS}, exclude: [/uploads]`], /:2:.*uploads is no volume/],
       [[`${KEYS}, secrets: [key]`], /:2:.*key is not defined/],
       [[KEYS, 'serfnode-backup: { image: app }'], /:3:.*rename the service/],
       [[KEYS, 'db: { image: app, x-serfnode: { backup: { dump: a } } }'], /:3:.*restore/],

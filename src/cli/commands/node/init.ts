@@ -117,5 +117,7 @@ const writeWorkflow = async (
   )
   out.line('Set the variables that its first lines list.')
   out.line('For previews, take the route from $SITE, and x-serfnode.cluster from $CLUSTER.')
+  out.line("Give previews other secrets than production's, above all for x-serfnode.backup.")
+  out.line('With an env_command, install its program in the jobs, and give them its key.')
   out.line('See docs/deploy/teams-and-ci.md.')
 }
