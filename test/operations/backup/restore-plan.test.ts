@@ -117,6 +117,15 @@ describe('the plan of a restore', () => {
     )
   })
 
+  test('stops all for a project that has no dump', () => {
+    const index = { ...INDEX, parts: [MEDIA] }
+    const cluster = { deployed: DEPLOYED, hosts: HOSTS } as never
+    assert.equal(
+      planBackupRestore(index, undefined, { ...SETTINGS, commands: {} }, cluster).stopped.length,
+      DEPLOYED.length,
+    )
+  })
+
   test('has, for a service, also those that share its volumes', () => {
     const { items, stopped } = plan('web')
     assert.deepEqual(
@@ -170,6 +179,9 @@ describe('the plan of a restore', () => {
       /no service mounts it/,
     )
 
+    assert.deepEqual(locate([{ ...MEDIA, host: 'two' }], mount('./media', ['h1', 'h2'])), [
+      'h2 /srv/shop/media/',
+    ])
     const perHost = [{ ...MEDIA, host: 'two' }, MEDIA]
     assert.deepEqual(locate(perHost, mount('./media', ['h1', 'h2'])), [
       'h2 /srv/shop/media/',

@@ -98,6 +98,20 @@ describe('what a backup has', () => {
     )
   })
 
+  test('has such a gap also beside volumes that are copied, but not before a restore', () => {
+    const volumes = [...CLUSTER.volumes, volume('shop_lost', 'web', { state: 'lost' })]
+    assert.equal(list({}, { volumes }).at(-1), 'no shop_lost: it is lost')
+    assert.equal(
+      list({}, { volumes }, { services: ['web'], hasVolumes: true }).at(-1),
+      './media of web',
+    )
+  })
+
+  test('needs the dump of a database without a volume', () => {
+    assert.deepEqual(list({}, { services: [service('db')], sets: [], volumes: [] }), ['dump of db'])
+    assert.deepEqual(list({}, { services: [service('web')], sets: [], volumes: [] }), [])
+  })
+
   test('needs the dump of a database that is down, but not of one that never ran', () => {
     assert.deepEqual(list({}, { services: [], sets: [], volumes: [volume('shop_data', 'db')] }), [
       'dump of db',
