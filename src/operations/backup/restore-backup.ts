@@ -60,8 +60,12 @@ export const restoreBackup = async (
     plan.created.length === 0 &&
     Object.keys(project.services).every((name) => names.includes(name)) &&
     deployed.every(({ state }) => state !== 'stopped')
+  const lacking =
+    gaps.length > 0
+      ? `, but not all data of ${[...new Set(gaps.flatMap((gap) => gap.services))].join(', ')}`
+      : ''
   const next = isServing ? '' : `; start its services with: ${commandPrefix(context)} up`
-  err.line(printable(`${service ?? project.name} is restored${next}`))
+  err.line(printable(`restored ${plan.items.join(', ')}${lacking}${next}`))
 }
 
 const describeConsequence = (
@@ -98,19 +102,21 @@ const whileStopped = async (restore: Restore): Promise<void> => {
     const { control, targets } = await findReplicas((each) => names.includes(targetName(each)))
     assertNoProblems(await startReplicas(control, targets))
   }
-  let isChanged = false
+  const progress: { isChanged?: true; undo?: string | undefined } = {}
   try {
     assertNoProblems(await stopReplicas(running.control, running.targets))
-    await replaceAll(restore, () => {
-      isChanged = true
-    })
+    await replaceAll(restore, (undo) => Object.assign(progress, { isChanged: true, undo }))
   } catch (error) {
-    if (!isChanged && !context.signal.aborted) await startAgain()
-    else if (running.targets.length > 0) {
-      const state = isChanged ? 'the restore is unfinished' : 'nothing was replaced'
-      const advice = `repeat the command, or start them with: ${commandPrefix(context)} start`
-      warn(context.err, `${state}, and services are stopped; ${advice}`)
-    }
+    const start = `${commandPrefix(context)} start`
+    const choices = `repeat the command${progress.undo ? `, or return to the earlier data with: ${progress.undo}` : ''}`
+    if (progress.isChanged)
+      warn(
+        context.err,
+        `the restore is unfinished, so the data may be a mix of old and new\n  first ${choices}\n  only then start what is stopped: ${start}`,
+      )
+    else if (!context.signal.aborted) await startAgain()
+    else if (running.targets.length > 0)
+      warn(context.err, `nothing was replaced; start the stopped services with: ${start}`)
     throw error
   }
   await startAgain()

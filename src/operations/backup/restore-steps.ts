@@ -28,15 +28,20 @@ export type Restore = BackupRestoreRequest & {
 export const listDeployed = async (host: HostClient, project: string): Promise<ServiceView[]> =>
   (await host.services()).filter((each) => each.project === project && each.name !== BACKUP_SERVICE)
 
-/** Calls `onChange` before it replaces anything. */
-export const replaceAll = async (restore: Restore, onChange: () => void): Promise<void> => {
+/** Calls `onChange` before it replaces anything, with the command that undoes that. */
+export const replaceAll = async (
+  restore: Restore,
+  onChange: (undo: string | undefined) => void,
+): Promise<void> => {
   const { project, service, host, worker, plan, context } = restore
   const { volumes, paths, dumps, created, started } = plan
   const absent = [...created, ...started]
-  await saveCurrent(
+  const id = await saveCurrent(
     restore,
     plan.services.filter((name) => !absent.includes(name)),
   )
+  const undo = id && `${commandPrefix(context)} backup restore --from ${id}`
+  if (undo) context.err.line(`to return to the present data later: ${undo}`)
   // A deployed service would stay bound to the removed host that had its folder.
   const stranded = (await listDeployed(host, project.name)).flatMap(({ name }) =>
     created.includes(name) && Object.hasOwn(project.services, name) ? name : [],
@@ -44,7 +49,7 @@ export const replaceAll = async (restore: Restore, onChange: () => void): Promis
   const progress = createProgress(context.err)
   await removeServices(project.name, stranded, { host, progress, context }).finally(progress.done)
   if (volumes) {
-    onChange()
+    onChange(undo)
     // The import needs only their constraints.
     const services = Object.entries(project.services).map(([name, { deploy }]) => [
       name,
@@ -71,17 +76,17 @@ export const replaceAll = async (restore: Restore, onChange: () => void): Promis
   const located = locatePaths(paths, await listDeployed(host, project.name), await host.hosts())
   // They may have data from before a `down`.
   await saveCurrent(restore, absent, { hasVolumes: false })
-  onChange()
+  onChange(undo)
   await worker('replace', { paths: located, dumps })
 }
 
-/** A replaced volume stays on its host anyway. A folder or a database is overwritten. */
+/** A replaced volume stays on its host anyway. A folder or a database is overwritten. Resolves to the backup's id. */
 const saveCurrent = async (
   { discardCurrent, worker, plan, context }: Restore,
   services: readonly string[],
   { hasVolumes = true } = {},
-): Promise<void> => {
-  if (discardCurrent || services.length === 0) return
+): Promise<string | undefined> => {
+  if (discardCurrent || services.length === 0) return undefined
   const refusal = (message: string, cause?: unknown): CommandError =>
     new CommandError('failed', message, {
       cause,
@@ -93,6 +98,6 @@ const saveCurrent = async (
   const overwritten = [...plan.paths, ...plan.dumps].flatMap((part) => part.services)
   const unsaved = missing.filter((gap) => gap.services.some((name) => overwritten.includes(name)))
   if (unsaved.length > 0) throw refusal(`cannot save ${describeGaps(unsaved)}`)
-  const undo = `${commandPrefix(context)} backup restore --from ${id}`
-  if (id) context.err.line(`the present data is saved; to return to it: ${undo}`)
+  if (id) context.err.line(`saved the present data of ${services.join(', ')} as backup ${id}`)
+  return id
 }

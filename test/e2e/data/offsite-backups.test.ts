@@ -2,12 +2,14 @@
 // docs/data/backups.md, from a laptop, with a real S3 server.
 
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
 import { after, before, describe, test } from 'node:test'
 import { parse } from 'yaml'
 import { buildDatabases, DATABASES } from '../../support/databases.ts'
 import { snippet } from '../../support/docs.ts'
 import { eventually, untilMatch } from '../../support/eventually.ts'
 import { IMAGE } from '../../support/images.ts'
+import { signalCommand, spawnCommand } from '../../support/lab/command.ts'
 import { bash, ENGINES } from '../../support/lab/database-app.ts'
 import { followGuide } from '../../support/lab/follow-guide.ts'
 import type { LabHost } from '../../support/lab/host.ts'
@@ -112,7 +114,9 @@ describe('off-site backups of a shop on three hosts', { skip: noLab() }, () => {
     await follow(`serfnode host add --new shop ${addresses.join(' ')}; serfnode context use shop`)
     assert.match(await follow('serfnode up'), /no backup of this deployment has succeeded yet/)
     webHost = await findHostWith('shop-web')
-    await sql('create table orders as select generate_series(1, 1000) as id')
+    await sql(
+      'create table orders (id int primary key); insert into orders select generate_series(1, 1000)',
+    )
     await inService(
       'web',
       'head -c 2M /dev/urandom >/uploads/picture; echo changed >/settings.ini; date >/media/logo.png; chown 33 /media/logo.png',
@@ -145,7 +149,7 @@ describe('off-site backups of a shop on three hosts', { skip: noLab() }, () => {
   })
 
   test('a restore undoes a mistake, and keeps what it replaces', async () => {
-    await sql('delete from orders where id > 1')
+    await sql('delete from orders where id > 1; create table later (id int references orders)')
     await inService(
       'web',
       'echo later >/media/later.png; echo broken >/settings.ini; rm /media/logo.png; echo >/uploads/picture',
@@ -155,14 +159,34 @@ describe('off-site backups of a shop on three hosts', { skip: noLab() }, () => {
       /will be replaced by backup.*will be stopped.*--yes/s,
     )
     const output = await follow('serfnode backup restore --yes')
-    assert.match(output, /shop is restored$/)
+    assert.match(output, /^restored shop_ledger, .*the data of db$/m)
     assert.deepEqual([await readOrders(), await readFiles()], ['1000', files])
+    await assert.rejects(sql('table later'), /does not exist/)
 
-    const undo = /to return to it: (.*)/.exec(output)?.[1]
+    const undo = /to return to the present data later: (.*)/.exec(output)?.[1]
     await follow(`${undo} --yes --discard-current`)
     assert.deepEqual(
       [await readOrders(), await inService('web', 'ls /media | xargs')],
       ['1', 'count later.png'],
+    )
+  })
+
+  test('an interrupted restore leaves the services stopped, and its advice brings the earlier data back', async () => {
+    const env = { HOME: '/srv/home/root', TMPDIR: '/srv', COMPOSE_FILE: SHOP_FILE }
+    const command = await spawnCommand(lab.host('h7'), ['backup', 'restore', '--yes'], env)
+    let output = ''
+    command.stderr.on('data', (text) => {
+      output += text
+    })
+    await untilMatch(() => output, /shop_uploads.*: imported/)
+    await Promise.all([once(command, 'close'), signalCommand(command, 'SIGINT')])
+    await assert.rejects(readFiles(), /no container of web is running/)
+    const [, undo, start] =
+      /mix of old and new\n.*earlier data with: (.*)\n.*stopped: (.*)/.exec(output) ?? []
+    await follow(`${undo} --yes --discard-current; ${start}`)
+    assert.deepEqual(
+      [await readOrders(), await inService('web', 'wc -c </uploads/picture')],
+      ['1', '1'],
     )
   })
 

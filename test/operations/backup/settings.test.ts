@@ -124,6 +124,10 @@ describe('the job of a backup', () => {
       'Save(<data/1>) returned error, retrying after 1s: abc123 at me:hunter2 is full\nFatal: context canceled\n'
     assert.equal(explainResticOutput(output, access), '*** at me:*** is full')
     assert.equal(
+      explainResticOutput('subprocess ssh: Permission denied\nFatal: EOF', access),
+      'subprocess ssh: Permission denied',
+    )
+    assert.equal(
       explainResticOutput('{"message":"Fatal: denied\\nIs there a repository?"}\n', access),
       'denied',
     )

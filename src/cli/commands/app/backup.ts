@@ -20,9 +20,9 @@ import { projectOptions } from '../../options/project.ts'
 import { type Column, renderTable } from '../../output/table.ts'
 import { runJobNow } from './jobs.ts'
 
-const describeKind = ({ kind, lacks, rehearsed }: Backup): string =>
+const describeKind = ({ kind, files, lacks, rehearsed }: Backup): string =>
   [
-    kind === 'undo' && 'what a restore has replaced',
+    kind === 'undo' && `what a restore has replaced: ${Object.keys(files).join(', ')}`,
     lacks.length > 0 && `lacks data of ${lacks.join(', ')}`,
     rehearsed && 'was read back whole',
   ]

@@ -28,7 +28,10 @@ const FEEDER = ['sh', '-c', embedScript('./feed-restic.sh', import.meta.url)]
 const RETRY = /retrying after/
 
 const FAILURES: Readonly<Record<number, [ResticError['code'], string]>> = {
-  10: ['no-repository', 'there is no repository at the address in x-serfnode.backup.to'],
+  10: [
+    'no-repository',
+    'there is no repository at the address in x-serfnode.backup.to; the first backup creates it',
+  ],
   11: [
     'locked',
     'another program has locked the repository; a lock whose owner has died ends after 30 minutes',
@@ -65,11 +68,27 @@ export const explainResticOutput = (
     ),
     ...(/:\/\/[^:/]*:(.+)@/.exec(repository)?.slice(1) ?? []),
   ].filter(Boolean)
-  const cause = causes.at(-1) ?? lines.findLast(Boolean) ?? ''
+  // For SFTP, restic itself knows only that ssh has ended.
+  const ofSsh = lines.findLast((line) => line.startsWith('subprocess ssh:'))
+  const cause = ofSsh ?? causes.at(-1) ?? lines.findLast(Boolean) ?? ''
   return secrets.reduce(
     (masked, secret) => masked.replaceAll(secret, '***'),
     cause.replace(/^Fatal: |^.*retrying after \S+ /, ''),
   )
+}
+
+const toResticError = (
+  command: string | undefined,
+  code: number | null,
+  isLate: boolean,
+  cause: string,
+): ResticError => {
+  const known = FAILURES[code ?? 0]
+  if (known) return new ResticError(...known)
+  if (command === 'cat')
+    return new ResticError('failed', `cannot open the repository: ${cause || 'no answer'}`)
+  const outcome = isLate ? 'did not finish in time' : 'has failed'
+  return new ResticError('failed', `restic ${command} ${outcome}${cause && `: ${cause}`}`)
 }
 
 export type Restic = ReturnType<typeof openRestic>
@@ -104,20 +123,9 @@ export const openRestic = (
       )
       child.once('close', (code) => {
         signal.removeEventListener('abort', end)
-        const cause = explainResticOutput(errors, access)
-        const reason = signal.aborted
-          ? `did not finish in time${cause && `: ${cause}`}`
-          : `has failed: ${cause}`
         if (code === 0) resolve()
         else
-          reject(
-            new ResticError(
-              ...(FAILURES[code ?? 0] ?? [
-                'failed',
-                `${args[0] === 'cat' ? 'opening the repository' : `restic ${args[0]}`} ${reason}`,
-              ]),
-            ),
-          )
+          reject(toResticError(args[0], code, signal.aborted, explainResticOutput(errors, access)))
       })
     })
     exited.catch(() => {

@@ -19,8 +19,8 @@ services:
     image: postgres:17
     x-serfnode:
       backup:
-        dump: pg_dump -U postgres --format=custom --compress=0
-        restore: pg_restore -U postgres --clean --if-exists --single-transaction -d postgres`,
+        dump: pg_dump -U postgres --format=custom --compress=0 postgres
+        restore: dropdb -U postgres --if-exists --force postgres && pg_restore -U postgres --create --exit-on-error -d template1`,
     keys: {
       to: {
         type: 'string',
