@@ -180,7 +180,7 @@ describe('off-site backups of a shop on three hosts', { skip: noLab() }, () => {
     })
     await untilMatch(() => output, /shop_uploads.*: imported/)
     await Promise.all([once(command, 'close'), signalCommand(command, 'SIGINT')])
-    await assert.rejects(readFiles(), /no container of web is running/)
+    await assert.rejects(readFiles(), /stopped manually/)
     const [, undo, start] =
       /mix of old and new\n.*earlier data with: (.*)\n.*stopped: (.*)/.exec(output) ?? []
     await follow(`${undo} --yes --discard-current; ${start}`)
