@@ -197,7 +197,10 @@ describe('up stops before it asks the engine, and quotes no output, if', () => {
     'it prints without end': [{ command: `yes PW=${SECRET}` }, /more than 1 MiB/],
     'it prints nothing': [{ output: '' }, /printed no variable/],
     'it prints only a password': [{ output: SECRET }, /printed no variable/],
-    'a quote is not closed': [{ output: `A=1\nPW="${SECRET}` }, /line 2 of its output: expected NAME=value/],
+    'a quote is not closed': [
+      { output: `A=1\nPW="${SECRET}` },
+      /line 2 of its output: expected NAME=value/,
+    ],
     'a password has a $': [{ output: `PW=a$${SECRET}` }, /line 1 .* single quotes/],
     'a password looks required': [{ output: `PW=\${horse?${SECRET}}` }, /single quotes/],
     'it sets a setting': [{ output: `PW=a\nCOMPOSE_FILE=${SECRET}` }, /a COMPOSE_ variable/],
