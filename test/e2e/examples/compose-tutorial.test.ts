@@ -65,7 +65,7 @@ describe('a reader with a laptop and three servers', { skip: noLab() }, () => {
     await untilMatch(rented.alerts, /h1 is (lost|unreachable)/)
     assert.match(await run('curl -s --connect-timeout 5 https://shop.example.com'), /<h1>Shop/)
     await tutorial.repeat('/api/orders')
-    assert.match(await run('serfnode ps'), /shop\/db has 2 of 3 members ready/)
+    await untilMatch(() => run('serfnode ps'), /shop\/db has 2 of 3 members ready/)
     await eventually(
       async () => assert.doesNotMatch(await run('serfnode ps'), /takes over by itself/),
       { every: 2_000, within: FAILOVER_PATIENCE_MS },
