@@ -168,6 +168,7 @@ export const runNode = async (options: RunNodeOptions): Promise<void> => {
     assignHandlers: handlers.assign,
     publishEvent: events.publishServiceEvent,
     probes: partition.probes,
+    suspicions: partition.suspicions,
     stop,
     onChildren: children.setReplicas,
     leave: membership.leave,

@@ -81,8 +81,9 @@ const toAssignment = (
     return { ...toJobAssignment(service, slots, context), ...hooks, ...prefetch }
   }
   const waitingFor: Record<number, string[]> = {}
+  const tentative = slots.filter((slot) => isClaimedTentatively(slot, view))
   for (const slot of slots) {
-    const blockers = findStartBlockers(slot, context)
+    const blockers = tentative.includes(slot) ? [] : findStartBlockers(slot, context)
     if (blockers) waitingFor[slot.number] = blockers
   }
   const numbers = Object.keys(waitingFor).map(Number)
@@ -93,6 +94,7 @@ const toAssignment = (
     spec,
     numbers,
     waitingFor,
+    ...(tentative.length > 0 && { tentative: tentative.map(({ number }) => number) }),
     ...(updateUpTo !== undefined && { updateUpTo }),
     // The primary comes last, so that the role moves only once.
     ...(updateUpTo !== undefined && primary && { keeps: [primary.number] }),
@@ -129,6 +131,11 @@ const hasDeletingDependents = (serviceKey: string, view: ClusterView): boolean =
       other.spec.needs.some(({ service }) => siblingServiceKey(otherKey, service) === serviceKey)
     )
   })
+
+const isClaimedTentatively = ({ key }: Slot, { self, state }: ClusterView): boolean => {
+  const claim = state.hosts.get(self)?.claims[key]
+  return claim?.phase === 'pending' && claim.replaces !== undefined
+}
 
 /** What a replica waits for before it starts. Undefined if it is not assigned to this host. */
 const findStartBlockers = (

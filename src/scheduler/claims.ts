@@ -80,7 +80,8 @@ const nextClaim = (slot: Slot, context: ClaimContext): Claim | undefined => {
   const local = slot.claimants.find(
     ({ host, claim }) => host === self && claim.phase !== 'releasing',
   )
-  if (!local) return slot.target?.host === self ? createClaim(slot, context) : undefined
+  if (!local)
+    return slot.target?.host === self ? createClaim(slot, context) : claimTentatively(slot, context)
 
   const { claim } = local
   if (hasLostQuorum(slot, claim, context)) return undefined
@@ -101,12 +102,23 @@ const createClaim = (slot: Slot, context: ClaimContext): Claim => ({
   revision: serviceRevision(slot.service),
 })
 
-const activateClaim = (claim: Claim): Claim => ({ ...claim, phase: 'active' })
+/** Its time for competing claims passes while the owner is still only silent. */
+const claimTentatively = (slot: Slot, context: ClaimContext): Claim | undefined => {
+  const { key, successor } = slot
+  const own = context.state.hosts.get(context.self)?.claims[key]
+  // The container of an ordinary claim that is being released may still run.
+  if (successor?.host !== context.self || (own && own.replaces === undefined)) return undefined
+  context.hasSettled(key)
+  const { reason, replaces } = successor
+  const isCurrent = own?.phase === 'pending' && own.replaces === replaces
+  return isCurrent ? own : { ...createClaim(slot, context), reason, replaces }
+}
+
+const activateClaim = ({ replaces: _, ...claim }: Claim): Claim => ({ ...claim, phase: 'active' })
 
 /** The claim gets a new time, so that it loses to a failover that this host has not heard of. */
 const resumeClaim = (slot: Slot, claim: Claim, context: ClaimContext): Claim => ({
-  ...claim,
-  phase: 'active',
+  ...activateClaim(claim),
   claimedAt: nextClaimTime(slot, context),
 })
 

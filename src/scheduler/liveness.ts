@@ -4,6 +4,7 @@
 import { remainingUpgradeMs } from '../spec/versions/upgrade-grace.ts'
 import { hasAnnouncedLeave, hasDepartures } from './departed-hosts.ts'
 import { allHostsHeedLeaves } from './legacy/agreed-rules.ts'
+import { findSilentHosts } from './silent-hosts.ts'
 import type { ClusterState, HostRecord } from './state.ts'
 
 /**
@@ -30,6 +31,7 @@ export type LivenessMap = ReadonlyMap<string, HostLiveness>
 /** A member of the cluster. `host` is the host id in its tags, if it runs replicas. */
 export type ObservedMember = { id: string; status: string; host?: string | undefined }
 
+/** Counted from Serf's report, or from when all routers found the host silent, if that was earlier. */
 const FAILED_GRACE_MS = 2_000
 /** A node that leaves may only be restarting, while its replicas keep running. */
 const LEFT_GRACE_MS = 10_000
@@ -60,7 +62,13 @@ type LivenessOptions = {
 }
 
 /** `record` is the host's record when the outage began. */
-type Outage = { since: number; record: HostRecord; returnedAt?: number }
+type Outage = {
+  since: number
+  record: HostRecord
+  returnedAt?: number
+  /** Kept once the host is down, so that it stays down when the routers stop pinging. */
+  silentAt?: number
+}
 
 /** A host's liveness, and the times at which it may change without any event. */
 type Assessment = { liveness: HostLiveness; deadlines: readonly number[] }
@@ -69,6 +77,7 @@ type Assessment = { liveness: HostLiveness; deadlines: readonly number[] }
 export const createLivenessTracker = ({ self, hasPeer, hasSynced }: LivenessOptions) => {
   const outages = new Map<string, Outage>()
   const seenAlive = new Set<string>()
+  let silentSince = new Map<string, number>()
   let startedAt: number | undefined
   let isSyncing = true
 
@@ -103,9 +112,11 @@ export const createLivenessTracker = ({ self, hasPeer, hasSynced }: LivenessOpti
     now: number,
   ): Assessment => {
     const outage = outages.get(id)
-    const since = outage && outage.returnedAt === undefined ? outage.since : now
-    outages.set(id, { since, record: outage?.record ?? record })
-    const downAt = since + gracePeriodMs(id, status)
+    const ongoing = outage?.returnedAt === undefined ? outage : undefined
+    const { since = now, silentAt = silentSince.get(id) ?? now } = ongoing ?? {}
+    const graceStart = status === 'failed' ? Math.min(since, silentAt) : since
+    const downAt = graceStart + gracePeriodMs(id, status)
+    outages.set(id, { since, record: outage?.record ?? record, ...(now >= downAt && { silentAt }) })
     return { liveness: now >= downAt ? 'down' : 'suspect', deadlines: [downAt] }
   }
 
@@ -115,11 +126,16 @@ export const createLivenessTracker = ({ self, hasPeer, hasSynced }: LivenessOpti
     const aliveMembers = members.filter(({ status }) => status === 'alive')
     const advertisedHosts = new Set(aliveMembers.flatMap(({ host }) => host ?? []))
 
+    const isPresent = (id: string, { member }: HostRecord): boolean =>
+      id === self || statuses.get(member) === 'alive' || advertisedHosts.has(id)
+    const present = [...state.hosts].flatMap(([id, record]) => (isPresent(id, record) ? id : []))
+    const silent = findSilentHosts(state, self, present)
+    silentSince = new Map(silent.map((id) => [id, silentSince.get(id) ?? now]))
+
     const assess = (id: string, record: HostRecord): Assessment => {
       if (id === self) return { liveness: 'up', deadlines: [] }
       const status = statuses.get(record.member)
-      if (status === 'alive' || advertisedHosts.has(id))
-        return assessPresent(id, record, status, now)
+      if (isPresent(id, record)) return assessPresent(id, record, status, now)
       // The outage is timed in any case, since the leave may stop counting.
       const absence = assessAbsent(id, record, status, now)
       if (hasAnnouncedLeave(state, id) && allHostsHeedLeaves(state))
@@ -144,6 +160,6 @@ export const createLivenessTracker = ({ self, hasPeer, hasSynced }: LivenessOpti
       (expected.length === 1 || hasSynced()) &&
       (!hasPeer || aliveMembers.length > 1 || hasDepartures(state))
     isSyncing &&= !hasFullView && now < syncDeadline
-    return { liveness, isSyncing, wakeAt: Math.min(...deadlines.filter((at) => at > now)) }
+    return { liveness, silent, isSyncing, wakeAt: Math.min(...deadlines.filter((at) => at > now)) }
   }
 }

@@ -41,6 +41,7 @@ import {
   type HostRecord,
   hostName,
 } from './state.ts'
+import { withSuccessors } from './successors.ts'
 import type { ClusterView } from './view.ts'
 import { createVolumeTracker } from './volumes/volume-records.ts'
 
@@ -116,7 +117,10 @@ export const createScheduler = ({ self, table, hasPeer }: SchedulerOptions) => {
     const unknownProjects = [...local.containers.keys()]
       .map((key) => projectOfKey(key))
       .filter((project) => !state.projects.has(project))
-    const slots = placeReplicas(state, liveness)
+    const slots = withSuccessors(placeReplicas(state, liveness), presence.silent, {
+      state,
+      liveness,
+    })
     const view: ClusterView = { self, state, liveness, slots, unknownProjects }
     return { view, record, wakeAt: Math.min(wakeAt, presence.wakeAt) }
   }

@@ -60,6 +60,8 @@ export type Slot = {
   owner?: Claimant | undefined
   /** The host that should claim the replica next. */
   target?: { host: string; reason: string }
+  /** The host that is going to take it over if its owner, `replaces`, stays silent. */
+  successor?: { host: string; reason: string; replaces: string }
   /** Why the replica runs nowhere, or cannot leave its host. `steps` are the advice for that. */
   blocked?: string
   steps?: Advice['steps']
@@ -143,10 +145,12 @@ const buildSlot = (
 const findClaimants = (
   key: string,
   { service, globalHost }: Pick<Slot, 'service' | 'globalHost'>,
-  { claimsByReplica }: SlotContext,
+  { claimsByReplica, liveness }: SlotContext,
 ): Claimant[] =>
   (claimsByReplica.get(key) ?? [])
     .filter(({ host }) => globalHost === undefined || host === globalHost)
+    // A tentative claim counts only when the host that it replaces is down.
+    .filter(({ claim }) => claim.replaces === undefined || isDown(liveness.get(claim.replaces)))
     .map((claimant) => (isJob(service.spec) ? withoutEarlierRun(claimant, service) : claimant))
 
 /** The report of a host that has not seen the current run says nothing about it. */

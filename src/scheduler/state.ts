@@ -135,6 +135,8 @@ export type Claim = {
   /** The `serviceRevision` that the host saw last. */
   revision: number
   report?: ReplicaReport
+  /** Makes the claim tentative: it was made in case this silent host turns out to be down. */
+  replaces?: string
   /** For a ready member: since when it asks to stop, raised above the requests that its host knew. */
   stopRequest?: number
   /** The requests of other members for which it stays, each as `NUMBER@TIME`. */

@@ -74,6 +74,7 @@ const StoredClaimSchema = v.object({
   born: FiniteNumberSchema,
   why: v.string(),
   wish: FiniteNumberSchema,
+  replaces: v.optional(v.string()),
   stopRequest: v.optional(FiniteNumberSchema),
   staysFor: v.optional(StringListSchema),
   primarySince: v.optional(FiniteNumberSchema),

@@ -47,6 +47,7 @@ const setUp = (changes: Partial<HostNetworkOptions> = {}) => {
     routes: { facts: () => ({}), dnsOptions: () => [], follow: () => {} },
     tunnel: { update: () => undefined, identity: () => undefined, problems: () => [] },
     absentPeers: { update: () => {}, unattended: () => [], silent: () => [] },
+    silentPeers: { update: () => {}, silent: () => [] },
     lostPeers: { update: () => {} },
     names,
     portSupervisor: {
@@ -114,6 +115,7 @@ describe('the network of a host', () => {
         endpoints,
         problems: ['old'],
         unattendedPeers: ['h2'],
+        silentPeers: ['h3'],
         confirmedDrains: ['a'],
         lacksRouter: true,
       },

@@ -145,7 +145,7 @@ export const createSimulatedHost = (
     const desired = new Map<string, string>()
     for (const [project, { services }] of Object.entries(assignments)) {
       for (const [name, assignment] of Object.entries(services)) {
-        const { spec, numbers, updateUpTo, keeps, waitingFor, deletion } = assignment
+        const { spec, numbers, updateUpTo, keeps, waitingFor, tentative, deletion } = assignment
         if (deletion === 'later') desired.set(`${project}/${name}/1`, spec.version)
         for (const number of numbers) {
           const key = `${project}/${name}/${number}`
@@ -157,6 +157,10 @@ export const createSimulatedHost = (
           const existing = containers.get(key)
           const addresses = leaseAddresses(key, assignment, containers)
           if (!addresses || existing?.exitsAt !== undefined) continue
+          if (tentative?.includes(number)) {
+            if (!existing) containers.set(key, { spec, createdAt: clock(), addresses })
+            continue
+          }
           const isUpToDate =
             existing?.upAt !== undefined &&
             existing.spec.version === spec.version &&
@@ -219,7 +223,7 @@ export const createSimulatedHost = (
     routes: [] as string[],
     /** The result of its probes of other routers. */
     unattendedPeers: [] as string[],
-    routerFacts: {} as Pick<HostNetworkFacts, 'confirmedDrains' | 'lacksRouter'>,
+    routerFacts: {} as Pick<HostNetworkFacts, 'confirmedDrains' | 'lacksRouter' | 'silentPeers'>,
     /** Besides those of its replicas. */
     endpoints: [] as ContainerEndpoint[],
     state,

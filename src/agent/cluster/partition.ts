@@ -11,6 +11,7 @@ import type { Probe } from '../../cluster/rpc/probe.ts'
 import { createProber } from '../../cluster/rpc/prober.ts'
 import type { SerfLogLine } from '../../drivers/serf/log-line.ts'
 import type { EventRecord, PartitionEvent } from '../../events/bus/types.ts'
+import { createFeed } from '../../lib/feed.ts'
 import type { Logger } from '../../lib/log.ts'
 import { canConnectTcp, joinHostPort } from '../../lib/net.ts'
 import { monotonicNow } from '../../lib/time.ts'
@@ -48,6 +49,7 @@ const GOSSIP_PROBE_TIMEOUT_MS = 1_000
 export const createNodePartition = (options: NodePartitionOptions) => {
   const { isAgentRestart, history, catalog, log, signal, path } = options
   const tracker = createMemberTracker(options)
+  const suspicions = createFeed({ limit: 64, overflowItem: '' })
   let disturbedAt = monotonicNow()
   const probes =
     options.probes ??
@@ -74,6 +76,8 @@ export const createNodePartition = (options: NodePartitionOptions) => {
     catalog.snapshot().members.find(({ id }) => id === name)?.status
   return {
     probes,
+    /** Yields the name of each member whose probe by Serf has failed. */
+    suspicions: suspicions.read,
     /** Keeps a flapping member failed before it enters the catalog. */
     filterMember: createFlapFilter({
       hasFailed: (name) => getStatus(name) === 'failed',
@@ -91,6 +95,7 @@ export const createNodePartition = (options: NodePartitionOptions) => {
     },
     onSerfLine: (line: SerfLogLine): void => {
       if (line.type === 'suspect' || line.type === 'member') disturbedAt = monotonicNow()
+      if (line.type === 'suspect') suspicions.publish([line.id])
       watcher.onSerfLine(line)
     },
     /** Like the catalog's `markDead`: the local engine saw the nodes at these addresses exit. */

@@ -35,6 +35,8 @@ export type NodeForHost = {
   kv: Kv
   secret(): SecretIdentity
   probes: ProbeResults
+  /** Yields the name of each member whose probe by Serf has failed. */
+  suspicions(signal: AbortSignal): AsyncIterable<string>
   channel: Pick<PeerChannel, 'tunnel' | 'get' | 'fetch'>
   records: Omit<SharedTables, 'kv' | 'table' | 'run'>
   /** Supplies the endpoints of other nodes' roles, and proxies connections to services. */

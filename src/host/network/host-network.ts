@@ -16,6 +16,7 @@ import {
 import type { TopologyPeer, TunnelIdentity } from '../../network/topology/topology.ts'
 import type { createAbsentPeerWatch } from '../../network/tunnel/absent-peers.ts'
 import type { createLostPeerWatch } from '../../network/tunnel/lost-peers.ts'
+import type { createSilentPeerWatch } from '../../network/tunnel/silent-peers.ts'
 import type { Routing } from '../../runtime/networks/replica-networks.ts'
 import type { HostAssignments } from '../../runtime/replicas/assignments.ts'
 import type { ObservedReplicas } from '../../runtime/replicas/observed-replicas.ts'
@@ -28,6 +29,7 @@ import {
   describeStaleRouters,
   findAnsweringTransits,
   findUnroutedPeers,
+  toPingedPeers,
   toWatchedPeers,
 } from '../../scheduler/addresses/router-peers.ts'
 import { toTopology } from '../../scheduler/addresses/topology.ts'
@@ -60,6 +62,7 @@ export type HostNetworkOptions = {
     problems(): readonly string[]
   }
   absentPeers: ReturnType<typeof createAbsentPeerWatch>
+  silentPeers: Pick<ReturnType<typeof createSilentPeerWatch>, 'update' | 'silent'>
   lostPeers: ReturnType<typeof createLostPeerWatch>
   names: Pick<HostNames, 'update' | 'keepMemberAddress'>
   portSupervisor: PortSupervisor
@@ -142,6 +145,7 @@ export const createHostNetwork = (options: HostNetworkOptions) => {
       hairpinsOf,
     })
     absentPeers.update(findAbsentPeers(view))
+    options.silentPeers.update(toPingedPeers(view, applied))
     // A router that has yet to get its routes would find every peer silent.
     if (applied) options.lostPeers.update(toWatchedPeers(view, topology.peers))
     routes.follow(topology.networks.map(({ subnet }) => subnet))
@@ -176,6 +180,7 @@ export const createHostNetwork = (options: HostNetworkOptions) => {
     const identity = tunnel.identity()
     const { applied, problem } = router.status()
     const unattendedPeers = absentPeers.unattended()
+    const silentPeers = options.silentPeers.silent()
     return {
       endpoints: [],
       ...withoutVerdicts(options.savedFacts),
@@ -183,6 +188,7 @@ export const createHostNetwork = (options: HostNetworkOptions) => {
       ...(observed && { endpoints: observed.endpoints }),
       ...(identity && { tunnel: identity }),
       ...(unattendedPeers.length > 0 && { unattendedPeers }),
+      ...(silentPeers.length > 0 && { silentPeers }),
       ...(unroutedPeers.length > 0 && { unroutedPeers }),
       ...(applied?.drains?.length && { confirmedDrains: applied.drains }),
       ...(!applied && problem !== undefined && { lacksRouter: true }),
@@ -237,6 +243,7 @@ const withoutVerdicts = (facts: Partial<HostNetworkFacts> = {}): Partial<HostNet
     unroutedPeers: _b,
     confirmedDrains: _c,
     lacksRouter: _d,
+    silentPeers: _e,
     ...rest
   } = facts
   return rest

@@ -29,6 +29,13 @@ const TRIAL_BYTES = [464, 480] as const
 /** WireGuard renews a session that is in use after 120 s, and gives it up after 180 s. */
 const HANDSHAKE_SECONDS = { overdue: 135, expired: 185 }
 
+/** Pings a router at any of these addresses. Undefined if this host's own router cannot ask. */
+export const pingRouter = async (run: RunCheck, addresses: readonly string[]) => {
+  const result = await run('ping', PING.bytes, PING.requests, ...addresses)
+  if (result === 'yes') return 'answered'
+  return result === 'no' ? 'silent' : undefined
+}
+
 export const createTunnelChecks = (
   run: RunCheck,
   self: string,
@@ -49,9 +56,8 @@ export const createTunnelChecks = (
     const { transits } = target()
     if (!transits) return undefined
     if (transits.length === 0) return 'unrouted'
-    const result = await run('ping', PING.bytes, PING.requests, ...transits)
-    if (result === 'yes') return (await isHandshakeOverdue()) ? 'no-handshake' : 'answered'
-    return result === 'no' ? 'silent' : undefined
+    const result = await pingRouter(run, transits)
+    return result === 'answered' && (await isHandshakeOverdue()) ? 'no-handshake' : result
   }
 
   const tryUdp = async (divert: Divert): Promise<Trial | undefined> => {

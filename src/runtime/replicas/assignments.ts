@@ -26,6 +26,8 @@ export type ServiceAssignment = {
   nextSpec?: ServiceSpec
   /** The numbers of its replicas on this host. */
   numbers: readonly number[]
+  /** Those of `numbers` that are created but not started, since their old host may not be down. */
+  tentative?: readonly number[]
   /** Replicas up to this number may be updated. Absent: all of them. */
   updateUpTo?: number
   /** The replicas that must not be updated yet, whatever `updateUpTo` says. */

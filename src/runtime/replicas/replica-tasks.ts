@@ -114,10 +114,15 @@ const toDependencies = (
   { assignments, fetching }: ReplicaTaskContext,
 ): TaskDependency[] => {
   const image = findImageFetch(spec, fetching)
-  const services = assignments[project]?.services[service]?.waitingFor?.[number] ?? []
-  return [...(image ? [image.description] : []), ...services].map((description) => ({
-    type: 'external',
-    description,
-    blocks: 'every-start',
-  }))
+  const { waitingFor, tentative } = assignments[project]?.services[service] ?? {}
+  const unmet = [...(image ? [image.description] : []), ...(waitingFor?.[number] ?? [])].map(
+    (description): TaskDependency => ({ type: 'external', description, blocks: 'every-start' }),
+  )
+  return tentative?.includes(number) ? [...unmet, FAILOVER] : unmet
+}
+
+const FAILOVER: TaskDependency = {
+  type: 'external',
+  description: 'its old host to count as down',
+  blocks: 'start',
 }

@@ -28,6 +28,8 @@ export type HostNetworkFacts = {
   tunnel?: TunnelIdentity
   /** The ids of the hosts whose router answers this one, while their node does not. */
   unattendedPeers?: readonly string[]
+  /** The ids of the hosts that gossip suspects, and whose router has not answered this one since. */
+  silentPeers?: readonly string[]
   /** The ids of the hosts whose key or route this host's router does not have yet. */
   unroutedPeers?: readonly string[]
   /** The ids of the drains, on any host, whose containers this host's router has dropped. */

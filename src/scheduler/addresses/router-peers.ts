@@ -3,7 +3,9 @@
 import type { RouterConfig } from '../../network/router/router-config.ts'
 import type { TopologyPeer } from '../../network/topology/topology.ts'
 import type { WatchedPeer } from '../../network/tunnel/lost-peers.ts'
+import type { PingedPeer } from '../../network/tunnel/silent-peers.ts'
 import { isDown } from '../liveness.ts'
+import { listSilentPeers } from '../silent-hosts.ts'
 import type { HostRecord } from '../state.ts'
 import { type ClusterView, isWorking } from '../view.ts'
 import { isSliceCurrent } from './ownership.ts'
@@ -43,6 +45,24 @@ export const findAnsweringTransits = (
   if (!applied || host.engineFault || host.network?.unroutedPeers?.includes(view.self)) return
   const routed = findRoutedTransits(view, host, applied)
   return routed?.length ? routed.slice(0, MAX_TRANSITS) : undefined
+}
+
+/** The other hosts, as this host's router can ping them with the configuration that it has `applied`. */
+export const toPingedPeers = (
+  view: ClusterView,
+  applied: RouterConfig | undefined,
+): PingedPeer[] => {
+  const { self, state, liveness } = view
+  const peers = [...state.hosts].filter(([id]) => id !== self)
+  const reported = new Set(
+    peers.flatMap(([id]) => (liveness.get(id) === 'up' ? listSilentPeers(state, id) : [])),
+  )
+  return peers.map(([id, { member }]) => ({
+    id,
+    member,
+    transits: findAnsweringTransits(view, id, applied) ?? [],
+    isReported: reported.has(id),
+  }))
 }
 
 /** The peers that share a network with this host. An answer on any of them keeps their connections. */

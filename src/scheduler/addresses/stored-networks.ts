@@ -73,7 +73,8 @@ export const withValidHostNetwork = ({ network, slices, ...host }: Fields): Fiel
 
 const toNetworkFacts = (facts: Fields): Fields => {
   const { routes, dockerNetworks, endpoints, tunnel, problems, ...others } = facts
-  const { unattendedPeers, unroutedPeers, confirmedDrains, lacksRouter, ...rest } = others
+  const { unattendedPeers, silentPeers, unroutedPeers, confirmedDrains, lacksRouter, ...rest } =
+    others
   return {
     ...rest,
     ...(Array.isArray(routes) && { routes: validItems(routes, CidrSchema) }),
@@ -88,6 +89,7 @@ const toNetworkFacts = (facts: Fields): Fields => {
     ...(Array.isArray(unattendedPeers) && {
       unattendedPeers: validItems(unattendedPeers, v.string()),
     }),
+    ...(Array.isArray(silentPeers) && { silentPeers: validItems(silentPeers, v.string()) }),
     ...(Array.isArray(unroutedPeers) && { unroutedPeers: validItems(unroutedPeers, v.string()) }),
     ...(Array.isArray(confirmedDrains) && {
       confirmedDrains: validItems(confirmedDrains, v.string()),

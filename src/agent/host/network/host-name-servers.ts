@@ -5,6 +5,7 @@ import { runNodeHelper } from '../../../drivers/docker/helpers/node-helper.ts'
 import { wakeOnDockerEvent } from '../../../drivers/docker/wake-on-event.ts'
 import { createWaker } from '../../../lib/async.ts'
 import { embedScript } from '../../../lib/embed-script.ts'
+import { monotonicNow } from '../../../lib/time.ts'
 import { createNameServerFollower } from '../../../network/router/follow-name-servers.ts'
 import type { Router } from '../../../network/router/router.ts'
 import { LABEL } from '../../../runtime/labels.ts'
@@ -14,6 +15,8 @@ import type { HostContext } from '../host-context.ts'
 /** A container that starts with outdated name servers is better than none. */
 const MAX_WAIT_MS = 10_000
 const EVENT_DELAY_MS = 500
+/** From when a host falls silent until its replicas have started elsewhere. */
+const READ_AHEAD_MS = 6_000
 const PRINT_SERVERS = embedScript('./name-servers.awk', import.meta.url)
 
 export const openHostNameServers = ({ engine, node, signal }: HostContext, router: Router) => {
@@ -37,10 +40,12 @@ export const openHostNameServers = ({ engine, node, signal }: HostContext, route
   let wasConfigured = false
   /** The starts that were prepared here, and whose events have not come yet. */
   const expectedStarts = new Set<symbol>()
+  let ahead = { reading: Promise.resolve(), until: 0 }
+  const read = (): Promise<void> => (monotonicNow() < ahead.until ? ahead.reading : follow())
 
   const beforeStart = async (): Promise<void> => {
     const done = createWaker()
-    void follow().then(done.now)
+    void read().then(done.now)
     await done.next(MAX_WAIT_MS, signal)
     signal.throwIfAborted()
   }
@@ -68,6 +73,11 @@ export const openHostNameServers = ({ engine, node, signal }: HostContext, route
 
   return {
     beforeStart,
+    /** Reads the servers for the starts of an expected failover, which then need not wait. */
+    readAhead: (): void => {
+      if (monotonicNow() >= ahead.until)
+        ahead = { reading: follow(), until: monotonicNow() + READ_AHEAD_MS }
+    },
     /** The engine for the supervisor of replicas. */
     docker: preparing,
     /** A router forgets the servers when it restarts. */

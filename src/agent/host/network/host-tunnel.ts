@@ -20,6 +20,7 @@ import {
 import { answerProbes, probePath } from '../../../network/tunnel/path-probe.ts'
 import { createPeerLinks, type LinkTarget } from '../../../network/tunnel/peer-links.ts'
 import { planTunnel } from '../../../network/tunnel/plan-tunnel.ts'
+import { pingRouter } from '../../../network/tunnel/tunnel-checks.ts'
 import { createTunnelPort } from '../../../network/tunnel/tunnel-port.ts'
 import { SAFE_PATH_MTU, WIREGUARD_PORT } from '../../../network/tunnel/wireguard-config.ts'
 import { REPLICA_NETWORK } from '../../../runtime/replicas/replica-network.ts'
@@ -73,11 +74,12 @@ export const createHostTunnel = async (options: HostTunnelOptions) => {
   }
 
   const router = { address: addresses.router, port: WIREGUARD_PORT }
+  const runCheck = createCheckSession(engine.docker, ROUTER_NAME, signal)
   const links = createPeerLinks({
     self,
     nodeAddress: net.node,
     router,
-    runCheck: createCheckSession(engine.docker, ROUTER_NAME, signal),
+    runCheck,
     findOverloaded,
     connect,
     onChange,
@@ -143,6 +145,7 @@ export const createHostTunnel = async (options: HostTunnelOptions) => {
       const [publicKey, status] = [options.publicKey(), port.status()]
       return publicKey !== undefined && status ? { publicKey, port: status.port } : undefined
     },
+    ping: (addresses: readonly string[]) => pingRouter(runCheck, addresses),
     isNodeAnswering: async (hostId: string): Promise<boolean> => {
       const { address, identity } = known[hostId] ?? {}
       if (!address || !identity) return false

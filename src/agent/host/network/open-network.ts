@@ -11,6 +11,7 @@ import { checkPeer } from '../../../network/router/reset-connections.ts'
 import { openRouter } from '../../../network/router/router.ts'
 import { createAbsentPeerWatch } from '../../../network/tunnel/absent-peers.ts'
 import { createLostPeerWatch } from '../../../network/tunnel/lost-peers.ts'
+import { createSilentPeerWatch } from '../../../network/tunnel/silent-peers.ts'
 import { LABEL } from '../../../runtime/labels.ts'
 import { supervisePorts } from '../../../runtime/ports/supervise-ports.ts'
 import { REPLICA_NETWORK } from '../../../runtime/replicas/replica-network.ts'
@@ -66,6 +67,17 @@ export const openHostNetwork = async (context: HostContext) => {
     onChange,
     signal,
   })
+  const silentPeers = createSilentPeerWatch({
+    ping: tunnel.ping,
+    onChange: () => {
+      if (silentPeers.silent().length > 0) nameServers.readAhead()
+      onChange()
+    },
+    signal,
+  })
+  const followSuspicions = async (): Promise<void> => {
+    for await (const member of context.node.suspicions(signal)) silentPeers.onSuspicion(member)
+  }
   const names = createHostNames({
     apiPorts: { own: settings.api.port, consul: settings.api.consul?.port },
     net,
@@ -91,6 +103,7 @@ export const openHostNetwork = async (context: HostContext) => {
     routes,
     tunnel,
     absentPeers,
+    silentPeers,
     lostPeers: createLostPeerWatch({ check: (peer) => checkPeer(router.exec, peer), log, signal }),
     names,
     portSupervisor,
@@ -122,6 +135,13 @@ export const openHostNetwork = async (context: HostContext) => {
     nameServers,
     waitForPorts: portSupervisor.waitForPorts,
     refreshRoutes: routes.refresh,
-    loops: [router.run, routes.run, nameServers.run, tunnel.run, portSupervisor.run],
+    loops: [
+      router.run,
+      routes.run,
+      nameServers.run,
+      tunnel.run,
+      portSupervisor.run,
+      followSuspicions,
+    ],
   }
 }
