@@ -15,6 +15,7 @@ import {
   readTag,
   toTags,
 } from '../backup-catalog.ts'
+import type { StoredBackup } from '../worker-protocol.ts'
 import { type Restic, ResticError } from './restic.ts'
 import { findObsoleteSnapshots } from './retention.ts'
 import { storeBackup } from './store-backup.ts'
@@ -47,29 +48,33 @@ export const runScheduledBackup = async (context: WorkerContext): Promise<string
   // It removes only the locks of programs that have died.
   await restic.run(['unlock'])
 
-  const { id, missing } = await storeBackup({ series }, context)
-  if (missing.length > 0)
-    throw new CommandError(
-      'failed',
-      `${id ? `backup ${id} lacks` : 'nothing was stored, not'} ${describeGaps(missing)}`,
-    )
-  if (!id)
-    throw new CommandError(
-      'failed',
-      `${settings.project} has no volume, writable folder or dump to store`,
-    )
-
   const isOwn = (snapshot: ResticSnapshot): boolean => readTag(snapshot, 'series') === series
-  if (job.last_good && !earlier.some(isOwn))
-    throw new CommandError(
-      'failed',
-      `the earlier backups are gone from the repository; it has only the new backup ${id}`,
-    )
+  const hasLostEarlier = job.last_good !== undefined && !earlier.some(isOwn)
+  const stored = await storeBackup({ series }, context)
+  const id = requireCompleteBackup(stored, { project: settings.project, hasLostEarlier })
+
   const rehearsal = earlier.findLast((each) => isOwn(each) && fileOf(each) === REHEARSAL_FILE)
   const isDue = !rehearsal || Math.abs(Date.now() - Date.parse(rehearsal.time)) >= settings.rehearse
   if (isDue) await rehearse(id, series, context)
   await applyRetention(id, series, context)
   return `backup ${id} is complete${isDue ? ', and was read back whole' : ''}`
+}
+
+/** Returns its id. A loss is reported whatever else is wrong: the next run would no longer notice it. */
+export const requireCompleteBackup = (
+  { id, missing }: Pick<StoredBackup, 'id' | 'missing'>,
+  { project, hasLostEarlier }: { project: string; hasLostEarlier: boolean },
+): string => {
+  const faults: string[] = []
+  if (hasLostEarlier)
+    faults.push(
+      `the earlier backups are gone from the repository${id ? `; it has only the new backup ${id}` : ''}`,
+    )
+  if (missing.length > 0)
+    faults.push(`${id ? `backup ${id} lacks` : 'nothing was stored, not'} ${describeGaps(missing)}`)
+  else if (!id) faults.push(`${project} has no volume, writable folder or dump to store`)
+  if (!id || faults.length > 0) throw new CommandError('failed', faults.join('; '))
+  return id
 }
 
 /** Until it succeeds, it stays due, and so no old backup is removed. */
