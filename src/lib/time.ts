@@ -35,6 +35,8 @@ export const TICK_MS = 4_000
 /** How often something that follows events is checked anyway, in case one was lost. */
 export const RESYNC_MS = 60_000
 
+export const DAY_MS = 86_400_000
+
 /**
  * A delay of about `ms` that ends on a multiple of `ms`. Periodic checks then fire together, and wake
  * the process and the CPU once.

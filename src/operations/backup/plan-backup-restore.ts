@@ -1,4 +1,5 @@
 // What a restore replaces, and which services must not run meanwhile. Pure.
+
 import { describeUnreachable, isHostReachable } from '../../connect/engine/host-engines.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { shellQuote } from '../../lib/strings.ts'
@@ -7,6 +8,7 @@ import { shortVolumeName } from '../../views/diagnosis/custody-notes.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import { dependsOn } from '../lifecycle/service-graph.ts'
+import { unique } from '../mounts/path-facts.ts'
 import type { BackupIndex, BackupPart } from './backup-catalog.ts'
 import type { PathRestore } from './worker-protocol.ts'
 import { listWritablePaths } from './writable-paths.ts'
@@ -113,8 +115,6 @@ export const planBackupRestore = (
     ]),
   }
 }
-
-const unique = (names: readonly string[]): string[] => [...new Set(names)]
 
 /** Where the deployed services have each path now. The backup itself never names a place to write to. */
 export const locatePaths = (

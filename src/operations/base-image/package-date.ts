@@ -1,9 +1,9 @@
 // When the Debian packages of an image of Serfnode were fetched. Its own date does not tell, because
 // the layer with the packages may come from the build cache.
-import type { ContainerInspect, Docker, ImageHistoryEntry } from '../../drivers/docker/client.ts'
-import { packagesFetchedAt } from './build-identity.ts'
 
-export const DAY_MS = 24 * 3_600_000
+import type { ContainerInspect, Docker, ImageHistoryEntry } from '../../drivers/docker/client.ts'
+import { DAY_MS } from '../../lib/time.ts'
+import { packagesFetchedAt } from './build-identity.ts'
 
 /** With older packages, `doctor` warns and `upgrade` builds a new image. */
 export const MAX_PACKAGE_AGE_MS = 30 * DAY_MS

@@ -1,4 +1,5 @@
-import { DAY_MS, MAX_PACKAGE_AGE_MS } from '../base-image/package-date.ts'
+import { DAY_MS } from '../../lib/time.ts'
+import { MAX_PACKAGE_AGE_MS } from '../base-image/package-date.ts'
 import { ok, unchecked, type Verdict, warning } from './finding.ts'
 import { type Observation, toFix } from './observation.ts'
 

@@ -1,10 +1,10 @@
 // How often the cluster may order. Let's Encrypt allows an account 5 failed validations of a name in
 // an hour and 1,152 in a row, of which it forgives one a day; and 300 orders, then one in 36 s.
+import { DAY_MS } from '../../lib/time.ts'
 import type { OrderFailure } from '../../scheduler/ingress/certificate-records.ts'
 
 const MINUTE_MS = 60_000
 export const HOUR_MS = 60 * MINUTE_MS
-export const DAY_MS = 24 * HOUR_MS
 
 const FIRST_PAUSES_MS = [30_000, 5 * MINUTE_MS, 15 * MINUTE_MS, 45 * MINUTE_MS]
 const HOURLY_ATTEMPTS = 500

@@ -2,10 +2,10 @@
 // turns, since the first may be unable to reach one, or have joined later and not know of the
 // replacement yet. A step that is made twice does no harm.
 import type { Table } from '../../cluster/store/table.ts'
-import { backoffMs } from '../../lib/time.ts'
+import { backoffMs, DAY_MS } from '../../lib/time.ts'
 import { LOCAL_ISSUER } from '../../scheduler/ingress/certificates.ts'
 import { certificateCodec, retiredKeyCodec } from '../../scheduler/records/kinds.ts'
-import { DAY_MS, HOUR_MS } from '../certificates/limits.ts'
+import { HOUR_MS } from '../certificates/limits.ts'
 import type { FailedOrder } from '../certificates/order-records.ts'
 import { PROXY_GRACE_MS, TURN_MS } from '../certificates/plan-orders.ts'
 import {

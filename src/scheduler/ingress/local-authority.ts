@@ -1,15 +1,16 @@
 // The cluster's own authority, for names such as `shop.localhost`. Each one that a host creates has a
 // record, and the oldest counts: a user may trust its root already.
+
 import { createPrivateKey, randomBytes } from 'node:crypto'
 import type { Table } from '../../cluster/store/table.ts'
 import { createKeyPem } from '../../lib/jws.ts'
+import { DAY_MS } from '../../lib/time.ts'
 import { createAuthorityPem, createLeafPem } from '../../lib/x509.ts'
 import { type KeyPair, LOCAL_DOMAINS } from '../../spec/ingress/routes.ts'
 import { putRecord, readRecords } from '../records/define-record.ts'
 import { localAuthorityCodec } from '../records/kinds.ts'
 import { isExposed, type SecretIdentity } from './exposed-keys.ts'
 
-const DAY_MS = 86_400_000
 const LEAF_LIFETIME_MS = 90 * DAY_MS
 /** For visitors whose clocks are behind. */
 const BACKDATE_MS = 3_600_000

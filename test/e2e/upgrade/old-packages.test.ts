@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
+import { DAY_MS } from '../../../src/lib/time.ts'
 import { PACKAGES_LABEL } from '../../../src/operations/base-image/build-identity.ts'
-import { DAY_MS } from '../../../src/operations/base-image/package-date.ts'
 import type { Finding } from '../../../src/operations/doctor/finding.ts'
 import { STAGED_IMAGE } from '../../../src/operations/upgrade/read-installation.ts'
 import { untilEqual } from '../../support/eventually.ts'

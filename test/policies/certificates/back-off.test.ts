@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { DAY_MS, failurePauseMs, HOUR_MS } from '../../../src/policies/certificates/limits.ts'
+import { DAY_MS } from '../../../src/lib/time.ts'
+import { failurePauseMs, HOUR_MS } from '../../../src/policies/certificates/limits.ts'
 import { down } from '../simulated-policies.ts'
 import { SHOP, simulateCertificates } from './simulated-certificates.ts'
 

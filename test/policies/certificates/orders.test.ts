@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { DAY_MS, HOUR_MS } from '../../../src/policies/certificates/limits.ts'
+import { DAY_MS } from '../../../src/lib/time.ts'
+import { HOUR_MS } from '../../../src/policies/certificates/limits.ts'
 import { PROXY_GRACE_MS } from '../../../src/policies/certificates/plan-orders.ts'
 import { readThumbprint } from '../../../src/scheduler/ingress/certificates.ts'
 import { findCertificatesEnd } from '../../../src/scheduler/ingress/kept-certificates.ts'

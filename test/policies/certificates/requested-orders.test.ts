@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { DAY_MS, HOUR_MS } from '../../../src/policies/certificates/limits.ts'
+import { DAY_MS } from '../../../src/lib/time.ts'
+import { HOUR_MS } from '../../../src/policies/certificates/limits.ts'
 import { requestOrders } from '../../../src/policies/certificates/request-orders.ts'
 import type { OrderFailure } from '../../../src/scheduler/ingress/certificate-records.ts'
 import { getRecord, putRecord } from '../../../src/scheduler/records/define-record.ts'

@@ -1,10 +1,10 @@
 // The real certifier on simulated hosts, with an authority that can be slow or refuse.
 
+import { DAY_MS } from '../../../src/lib/time.ts'
 import {
   type CertificateOrder,
   createCertifier,
 } from '../../../src/policies/certificates/certifier.ts'
-import { DAY_MS } from '../../../src/policies/certificates/limits.ts'
 import type { FailedOrder } from '../../../src/policies/certificates/order-records.ts'
 import type { ProxyStatus } from '../../../src/policies/certificates/plan-orders.ts'
 import type { RenewalWindow } from '../../../src/policies/certificates/renewal.ts'

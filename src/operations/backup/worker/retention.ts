@@ -1,4 +1,5 @@
 // Which snapshots a successful backup makes obsolete. Only those of its own series ever are. Pure.
+import { DAY_MS } from '../../../lib/time.ts'
 import { KEEP_RULES, type KeepPolicy } from '../../../spec/service/backup.ts'
 import {
   type Backup,
@@ -9,7 +10,6 @@ import {
   readTag,
 } from '../backup-catalog.ts'
 
-const DAY_MS = 86_400_000
 /** For a partial backup, and for what an interrupted one has left. */
 const INCOMPLETE_KEPT_MS = 30 * DAY_MS
 

@@ -106,7 +106,7 @@ const drain = async ({ id, name, state }: HostView, session: RebootSession): Pro
   })
 }
 
-/** Services that share a volume move together, so the effects are listed anew after each move. */
+/** Services that share a volume move together, so the effects are listed again after each move. */
 const moveFailoverData = async ({ host, effects }: RebootTurn, session: RebootSession) => {
   for (const tried: string[] = []; ; ) {
     const cluster = await openCluster(session)
