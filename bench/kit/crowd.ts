@@ -1,8 +1,8 @@
 import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
-import { mkdirSync } from 'node:fs'
-import { join } from 'node:path'
+import { mkdtempSync } from 'node:fs'
+import { basename, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { ROOT } from '../../scripts/setup/paths.ts'
 import { encodeToken } from '../../src/cluster/secret/token.ts'
@@ -23,14 +23,17 @@ type Crowd = {
 }
 
 /** Prepares many members as plain processes, without Docker. They leave nothing behind. */
-export const openCrowd = async (context: ScenarioContext, count: number): Promise<Crowd> => {
+export const openCrowd = async (
+  context: ScenarioContext,
+  count: number,
+  source = IMAGE,
+): Promise<Crowd> => {
   checkMachine()
   const { cluster } = context
-  const folder = join(cluster.folder, 'crowd')
-  mkdirSync(folder)
+  const folder = mkdtempSync(join(cluster.folder, 'crowd-'))
   // This container is never started: only its files are used.
-  const image = cluster.container('image')
-  await docker('create', '--name', image, '--label', `${TEST_LABEL}=${cluster.cluster}`, IMAGE)
+  const image = cluster.container(basename(folder))
+  await docker('create', '--name', image, '--label', `${TEST_LABEL}=${cluster.cluster}`, source)
   const program = ['--import', import.meta.resolve('tsx'), join(ROOT, 'bench/crowd/main.ts')]
   const child = spawn(
     'unshare',

@@ -83,6 +83,20 @@ export const listAppContainers = async (hosts: readonly LabHost[]) => {
   )
 }
 
+/** When the last of the running containers started, by the engines' timestamps, in Unix ms. */
+export const lastStartAt = async (hosts: readonly LabHost[]): Promise<number> => {
+  const script = 'docker ps -q | xargs docker inspect -f {{.State.StartedAt}}'
+  const times = await Promise.all(hosts.map((host) => host.exec(['sh', '-c', script])))
+  return Math.max(...times.join('\n').split('\n').map(Date.parse))
+}
+
+export const untilRunning = (hosts: readonly LabHost[], count: number, signal: AbortSignal) =>
+  waitFor(
+    `${count} containers run`,
+    async () => (await listAppContainers(hosts)).length === count,
+    signal,
+  )
+
 export const service = (deploy: object = {}) => ({
   ...serving('ok'),
   deploy: { endpoint_mode: 'dnsrr', ...deploy },

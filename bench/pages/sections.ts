@@ -84,6 +84,12 @@ export const SECTIONS: readonly FigureSection[] = [
     onlyTargets: true,
   },
   {
+    title: 'Speed beside an earlier release',
+    scenarios: ['http-release', 'crowd-release', 'up-release'],
+    about:
+      'The same machine can be twice as fast on one day as on another, so only a comparison in one run tells the code from the machine.',
+  },
+  {
     title: 'HTTPS by host name',
     scenarios: ['ingress', 'ingress-release'],
     about:

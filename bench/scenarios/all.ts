@@ -45,6 +45,7 @@ import { roleFailover } from './role-failover.ts'
 import { serf } from './serf.ts'
 import { services } from './services.ts'
 import { laptopUplink } from './slow-uplink.ts'
+import { speedReleases } from './speed-release.ts'
 import { ssh } from './ssh.ts'
 import { start } from './start.ts'
 import { stop } from './stop.ts'
@@ -66,6 +67,7 @@ export const SCENARIOS: readonly Scenario[] = [
   idle,
   idleHost,
   idleRelease,
+  ...speedReleases,
   largeCluster,
   reads,
   query,

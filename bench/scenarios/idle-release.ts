@@ -1,10 +1,7 @@
-import { join } from 'node:path'
-import { DIST } from '../../scripts/setup/paths.ts'
 import { testCluster } from '../../test/support/cluster.ts'
 import { docker, sweep } from '../../test/support/docker.ts'
 import { IMAGE } from '../../test/support/images.ts'
 import type { Lab } from '../../test/support/lab/lab.ts'
-import { buildRelease, RELEASE_COMMITS } from '../../test/support/released.ts'
 import { CHARGED_MEMORY } from '../kit/cgroup.ts'
 import {
   EVERY_S,
@@ -16,12 +13,11 @@ import {
 } from '../kit/idle-cost.ts'
 import { nodeFile, startNodes } from '../kit/nodes.ts'
 import type { Scenario, ScenarioContext } from '../kit/scenario.ts'
-import { type Build, deployWithBuild } from '../lab/release-hosts.ts'
+import { type Build, deployWithBuild, openRelease, TODAY } from '../lab/release-hosts.ts'
 import { withLab } from '../lab/with-lab.ts'
 import { type Figure, withRatio } from '../report/figure.ts'
 
-const VERSION = '1.1.0'
-const TODAY: Build = { cli: join(DIST, 'cli.cjs'), image: IMAGE }
+const VERSION = '1.9.4'
 /** Long enough for two rounds of the checks that run once a minute. */
 const WATCH_S = 120
 
@@ -74,16 +70,12 @@ export const idleRelease: Scenario = {
   title: `idle nodes and hosts, beside those of ${VERSION}`,
   run: async (context) => {
     const { atEnd, note, signal } = context
-    note(`building ${VERSION}`)
-    const image = 'sntest-bench-idle-release'
-    const release = await buildRelease(RELEASE_COMMITS.get(VERSION) ?? '', image)
-    const old = { cli: release.cli, image }
+    const old = await openRelease(context, VERSION)
     const cluster = testCluster('bench-old-idle')
     atEnd(async () => {
       // Disposing of one cluster prints the logs of all containers that are left.
       for (const each of [context.cluster, cluster]) sweep(each.cluster)
       cluster[Symbol.dispose]()
-      await release.remove()
     })
     const measure = async (lab: Lab): Promise<Figure[]> => {
       note('starting hosts and nodes')
@@ -103,6 +95,6 @@ export const idleRelease: Scenario = {
       ])
       return figures.flat()
     }
-    return withLab(context, 6, measure, [IMAGE, image])
+    return withLab(context, 6, measure, [IMAGE, old.image])
   },
 }

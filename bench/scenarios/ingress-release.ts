@@ -1,19 +1,15 @@
-import { join } from 'node:path'
-import { DIST } from '../../scripts/setup/paths.ts'
 import { IMAGE } from '../../test/support/images.ts'
 import { PROXY_CONTAINER, ROOT_FILE, visit } from '../../test/support/ingress.ts'
 import type { LabHost } from '../../test/support/lab/host.ts'
 import type { Lab } from '../../test/support/lab/lab.ts'
-import { buildRelease, RELEASES } from '../../test/support/released.ts'
 import { openCgroup } from '../kit/cgroup.ts'
 import type { Scenario, ScenarioContext } from '../kit/scenario.ts'
 import { runVisitor, SITE_NAME, siteFile, untilAnswered } from '../lab/ingress/site.ts'
-import { type Build, deployWithBuild } from '../lab/release-hosts.ts'
+import { type Build, deployWithBuild, openRelease, TODAY } from '../lab/release-hosts.ts'
 import { withLab } from '../lab/with-lab.ts'
 import { type Figure, withRatio } from '../report/figure.ts'
 
 const PEER = 'Serfnode 1.9.4'
-const TODAY: Build = { cli: join(DIST, 'cli.cjs'), image: IMAGE }
 const CONNECTIONS = 32
 const REQUESTS = 20_000
 
@@ -100,10 +96,7 @@ export const ingressRelease: Scenario = {
   name: 'ingress-release',
   title: 'the HTTPS proxy, beside that of 1.9.4',
   run: async (context) => {
-    context.note('building 1.9.4')
-    const image = 'sntest-bench-ingress-release'
-    const { cli, remove } = await buildRelease(RELEASES.routes, image)
-    context.atEnd(remove)
-    return withLab(context, 2, (lab) => measure(context, lab, { cli, image }), [IMAGE, image])
+    const old = await openRelease(context, '1.9.4')
+    return withLab(context, 2, (lab) => measure(context, lab, old), [IMAGE, old.image])
   },
 }

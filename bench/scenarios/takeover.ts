@@ -3,6 +3,7 @@ import { lostRequests, run } from '../../test/support/lab/shop.ts'
 import type { Scenario, ScenarioContext } from '../kit/scenario.ts'
 import {
   killHost,
+  lastStartAt,
   listAppContainers,
   type Orchestrator,
   pinned,
@@ -10,7 +11,7 @@ import {
   setUpSerfnode,
   setUpSwarm,
   untilNamesRespond,
-  waitFor,
+  untilRunning,
 } from '../lab/orchestrators.ts'
 import { withLab } from '../lab/with-lab.ts'
 import type { Figure } from '../report/figure.ts'
@@ -35,22 +36,14 @@ const withBothOrchestrators = (
     ),
   )
 
-const untilRunning = (hosts: Orchestrator['lab']['hosts'], count: number, signal: AbortSignal) =>
-  waitFor(
-    `${count} containers run`,
-    async () => (await listAppContainers(hosts)).length === count,
-    signal,
-  )
-
 /** Seconds until the last container has started, by the engines' timestamps. */
 const measureUp = async ({ lab, up }: Orchestrator, signal: AbortSignal): Promise<number> => {
   const startedAt = Date.now()
   await up(APP)
   await untilRunning(lab.hosts, REPLICAS, signal)
-  const script = 'docker ps -q | xargs docker inspect -f {{.State.StartedAt}}'
-  const times = await Promise.all(lab.hosts.map((host) => host.exec(['sh', '-c', script])))
+  const endedAt = await lastStartAt(lab.hosts)
   await untilNamesRespond(lab.host('h1'), ['web', ...SOLOS])
-  return (Math.max(...times.join('\n').split('\n').map(Date.parse)) - startedAt) / 1000
+  return (endedAt - startedAt) / 1000
 }
 
 /** Partitions h2 until the other hosts have taken over, then heals the partition. */

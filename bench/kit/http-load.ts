@@ -1,0 +1,56 @@
+import { join } from 'node:path'
+import { docker, TEST_LABEL, tryDocker } from '../../test/support/docker.ts'
+import { IMAGE } from '../../test/support/images.ts'
+import type { LoadResult } from '../http-load/main.ts'
+import { bundleProgram } from './fake-serf.ts'
+import { nodeFile, startNodes } from './nodes.ts'
+import type { ScenarioContext } from './scenario.ts'
+
+/** Seconds between catalog changes during the load. */
+export const CHANGE_S = 0.5
+
+/** A `rate` of 0 is unthrottled. */
+type HttpLoad = { rate: number; seconds: number; watchers: number }
+
+/** Runs the load in a container that shares the node's network, as a child does. */
+const startLoad = async (
+  { cluster }: ScenarioContext,
+  load: HttpLoad & { program: string; node: string },
+): Promise<LoadResult> => {
+  const { program, node, rate, seconds, watchers } = load
+  const { code, stdout, stderr } = await tryDocker(
+    [
+      'run',
+      '--rm',
+      '--network',
+      `container:${node}`,
+      '--label',
+      'io.serfnode.helper=bench',
+      '--label',
+      `${TEST_LABEL}=${cluster.cluster}`,
+      '-v',
+      `${program}:/load:ro`,
+      '--entrypoint',
+      '/usr/local/bin/node',
+      IMAGE,
+      '/load',
+      'load',
+      ...[rate, seconds, watchers].map(String),
+    ],
+    300_000,
+  )
+  if (code !== 0) throw new Error(`load: exit ${code}: ${stderr}`)
+  const result: LoadResult = JSON.parse(stdout)
+  if (result.bad > 0) throw new Error(`load: ${result.bad} requests were not answered with 200`)
+  return result
+}
+
+/** Starts three nodes whose catalog keeps changing. Returns a function that loads the API of one. */
+export const openHttpLoad = async (context: ScenarioContext, image = IMAGE) => {
+  const [target, other] = await startNodes(context, ['one', 'two', 'three'], nodeFile('app'), image)
+  const program = await bundleProgram('http-load/main.ts', join(context.cluster.folder, 'load'))
+  // One shell loop: a `docker exec` per change would cost more than what is measured.
+  const change = `i=0; while serf tags -set bench=$i; do i=$((i+1)); sleep ${CHANGE_S}; done`
+  await docker('exec', '-d', other!.container, 'sh', '-c', change)
+  return (load: HttpLoad) => startLoad(context, { ...load, program, node: target!.container })
+}
