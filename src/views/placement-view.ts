@@ -85,7 +85,7 @@ const toHostView = (id: string, host: HostRecord, view: ClusterView): HostView =
     ...(isUp && host.overload !== undefined && { overload: host.overload }),
     ...(isUp && host.unreachedHosts && { unreached: host.unreachedHosts }),
     ...(!isUp && hasAnnouncedLeave(view.state, id) && { left: true }),
-    replicas: isUp ? Object.keys(host.claims).length : 0,
+    replicas: isUp ? Object.values(host.claims).filter(({ replaces }) => !replaces).length : 0,
     fetching: isUp ? host.fetching : [],
     warnings: findWarnings(id, host, view),
   }

@@ -69,7 +69,7 @@ describe('a host whose router answers no other', () => {
 
   test('keeps its replica, and its place in `ps`, if it was a false alarm', () => {
     const { sim, owner, others } = deploy()
-    const listReplicas = () => sim.hosts.map(({ view }) => toPlacementView(view!, 0).replicas)
+    const listReplicas = () => sim.hosts.map(({ view }) => toPlacementView(view!, 0))
     const [listed, starts] = [listReplicas(), [...sim.starts]]
     report(sim, others, [owner])
     sim.run(10_000)

@@ -9,8 +9,7 @@ import { noLab } from '../../support/lab/requirements.ts'
 import { joinHosts, run, serving, up } from '../../support/lab/shop.ts'
 
 /** Long enough for a probe to fail, and too short for Serf's verdict, which takes 5 s. */
-const PAUSE_SERF =
-  's6-svc -p /run/service/serf; sleep 3; s6-svc -c /run/service/serf'
+const PAUSE_SERF = 's6-svc -p /run/service/serf; sleep 3; s6-svc -c /run/service/serf'
 
 describe('the successor of a host that falls silent', { skip: noLab() }, () => {
   let lab: Lab
@@ -41,9 +40,14 @@ describe('the successor of a host that falls silent', { skip: noLab() }, () => {
     await filterTunnel('-I')
     await eventually(async () => {
       await h3.docker('exec', 'serfnode-host', 'sh', '-ec', PAUSE_SERF)
-      await eventually(async () => assert.deepEqual(await statesOfOthers(), ['created']), { within: 8_000 })
+      await eventually(async () => assert.deepEqual(await statesOfOthers(), ['created']), {
+        within: 8_000,
+      })
     })
-    assert.match(await run(lab.host('h1'), 'ps'), /shop\/web\S* +h3 +running/)
+    assert.match(
+      await run(lab.host('h1'), 'ps'),
+      /h1 +up +0\nh2 +up +0\n.*shop\/web\.1 .* running .* h3/s,
+    )
     await filterTunnel('-D')
     const seen = new Set<string>()
     await eventually(async () => {
