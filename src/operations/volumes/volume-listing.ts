@@ -20,8 +20,10 @@ export type ListedVolume = {
   /** `outdated`: a standby copy that is no longer renewed. */
   state: 'used' | 'unused' | 'lost' | 'restored' | 'outdated' | CopyRole
   service?: string | undefined
-  /** Absent if its host does not answer, or it is no plain volume. */
+  /** On disk. Absent if its host does not answer, or it is no plain volume. */
   bytes?: number | undefined
+  /** The length of its files, which is more than `bytes` if they are sparse. */
+  file_bytes?: number | undefined
   /** For a copy: the volume that it is a copy of. */
   copy_of?: string | undefined
   /** For a complete copy: when it was copied or replaced, if that is known. */
@@ -46,7 +48,8 @@ export const listClusterVolumes = async (
     const names = new Set([...known, ...found.map(({ Name }) => Name)])
     return [...names].map((name) => ({
       ...describeVolume(placement, host.id, name),
-      bytes: sizes?.get(name),
+      bytes: sizes?.onDisk.get(name),
+      file_bytes: sizes?.ofFiles.get(name),
     }))
   })
   return (await Promise.all(perHost))
@@ -95,17 +98,21 @@ const describeVolume = (placement: PlacementView, hostId: string, name: string):
 const measureVolumes = async (
   access: HostAccess,
   volumes: readonly DockerVolume[],
-): Promise<Map<string, number>> => {
+): Promise<Record<'onDisk' | 'ofFiles', Map<string, number>>> => {
   const request = {
     script: embedScript('./measure-folders.sh', import.meta.url),
     args: volumes.map(({ Name }) => Name),
     isReadOnly: true,
   }
   const listing = volumes[0] ? await runAmongVolumes(access, volumes[0], request) : ''
-  return new Map(
+  const [onDisk = '', ofFiles = ''] = listing.split(/^\n/m)
+  return { onDisk: parseSizes(onDisk), ofFiles: parseSizes(ofFiles) }
+}
+
+const parseSizes = (listing: string): Map<string, number> =>
+  new Map(
     [...listing.matchAll(/^(\d+)\t(.+)$/gm)].map(([, bytes, name = '']) => [name, Number(bytes)]),
   )
-}
 
 /** Those that a user means by this name. Without a host, that is the current data if there is any. */
 export const matchVolumes = (

@@ -22,9 +22,11 @@ export const listVolumes = ({ volumes }: { volumes: readonly string[] }): string
 
 export const isUnderWay = ({ phase }: MoveView): boolean => phase !== 'done' && phase !== 'failed'
 
+/** The total is the space on disk. The holes of sparse files take none, but are sent as zeros. */
 const describeFirstPass = ({ sent_bytes = 0, total_bytes = 0 }: MoveView): string => {
   const [sent, total] = [Math.round(sent_bytes / 1e6), Math.round(total_bytes / 1e6)]
-  return sent > 0 && total > 0 ? `copying, ${sent} of about ${total} MB` : 'copying'
+  if (sent === 0) return 'copying'
+  return sent <= total ? `copying, ${sent} of about ${total} MB` : `copying, ${sent} MB so far`
 }
 
 export const describeMove = (move: MoveView, placement: Hosts): string => {

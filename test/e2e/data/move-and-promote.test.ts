@@ -62,7 +62,7 @@ describe('two hosts with PostgreSQL under a writer', { skip: noLab() }, () => {
     await assert.rejects(h1.docker('volume', 'inspect', 'shop_pg'), /no such volume/i)
     assert.match(
       await run(h1, 'volume', 'ls'),
-      /^shop_pg +shop\/pg +h2 +[\d.]+MB +used\nshop_pg\.superseded-\S+ +shop\/pg +h1 +[\d.]+MB +superseded +\d+[sm]$/m,
+      /^shop_pg +shop\/pg +h2 +[\d.]+MB +used( +sparse.*)?\nshop_pg\.superseded-\S+ +shop\/pg +h1 +[\d.]+MB +superseded +\d+[sm]( +sparse.*)?$/m,
     )
     const old = await superseded(h1, 'shop_pg')
     await assert.rejects(run(h1, 'volume', 'rm', 'shop_pg', '--yes'), /is the volume of a service/)

@@ -9,45 +9,10 @@ import { copyNow } from '../../../operations/volumes/copy-now.ts'
 import { forgetLostVolume } from '../../../operations/volumes/forget-lost-volume.ts'
 import { openVolumeCluster } from '../../../operations/volumes/host-access.ts'
 import { removeCopy } from '../../../operations/volumes/remove-copy.ts'
-import {
-  type ListedVolume,
-  listClusterVolumes,
-} from '../../../operations/volumes/volume-listing.ts'
-import { formatAge, formatSize } from '../../../spec/units.ts'
-import { shortVolumeName } from '../../../views/diagnosis/custody-notes.ts'
+import { listClusterVolumes } from '../../../operations/volumes/volume-listing.ts'
 import { argument, defineCommand, jsonOption, option } from '../../command.ts'
 import { projectOptions } from '../../options/project.ts'
-import { type Column, renderTable } from '../../output/table.ts'
-
-const COLUMNS: readonly Column<ListedVolume>[] = [
-  { title: 'VOLUME', value: ({ name }) => shortVolumeName(name), rank: 0, overflow: 'never' },
-  { title: 'SERVICE', value: ({ service = '-' }) => service, rank: 4 },
-  { title: 'HOST', value: ({ host }) => host, rank: 1 },
-  {
-    title: 'SIZE',
-    value: ({ bytes }) => (bytes === undefined ? '-' : formatSize(bytes)),
-    rank: 3,
-    overflow: 'never',
-  },
-  { title: 'STATE', value: ({ state }) => state, rank: 2, overflow: 'never' },
-  {
-    title: 'AGE',
-    value: ({ taken }) => (taken ? formatAge(Date.now() - Date.parse(taken)) : ''),
-    rank: 3,
-    overflow: 'never',
-    optional: true,
-  },
-  {
-    title: 'COPIES',
-    value: ({ copies }) =>
-      copies
-        .map(({ host, taken }) => `${host}, ${formatAge(Date.now() - Date.parse(taken))} old`)
-        .join('; '),
-    rank: 5,
-    overflow: 'below',
-    optional: true,
-  },
-]
+import { renderVolumes } from '../../output/volume-table.ts'
 
 export const volumeLs = defineCommand<{ json?: boolean }>({
   summary: 'list the volumes of services on all hosts, with their size and copies',
@@ -60,7 +25,7 @@ export const volumeLs = defineCommand<{ json?: boolean }>({
     const volumes = await listClusterVolumes(await openVolumeCluster(context), { withSizes: true })
     if (json) context.out.line(JSON.stringify(volumes, null, 2))
     else if (volumes.length === 0) context.err.line('no service has used a volume')
-    else context.out.write(renderTable(COLUMNS, volumes, context.out))
+    else context.out.write(renderVolumes(volumes, context.out))
     return 0
   },
 })
