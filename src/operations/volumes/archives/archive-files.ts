@@ -23,22 +23,25 @@ export const openArchive = async (
     : reader
 }
 
+/** Lines that are not rewritten stay in the log, so the last of them has the total. */
 export async function* withProgress(
   chunks: AsyncIterable<Uint8Array>,
   verb: string,
-  { err }: OperationContext,
+  { err }: Pick<OperationContext, 'err'>,
+  now: () => number = () => performance.now(),
 ) {
   const progress = createProgress(err)
   const intervalMs = progress.rewrites ? 200 : 10_000
-  let [bytes, shownAt] = [0, performance.now()]
+  let [bytes, shownAt, isShown] = [0, now(), false]
   try {
     for await (const chunk of chunks) {
       bytes += chunk.length
       yield chunk
-      if (performance.now() - shownAt < intervalMs) continue
-      shownAt = performance.now()
-      progress.update(`${verb} ${formatSize(bytes)}`)
+      if (now() - shownAt < intervalMs) continue
+      ;[shownAt, isShown] = [now(), true]
+      progress.update(`${verb} ${formatSize(bytes)} so far`)
     }
+    if (isShown && !progress.rewrites) progress.update(`${verb} ${formatSize(bytes)} in all`)
   } finally {
     progress.done()
   }
