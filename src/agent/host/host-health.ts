@@ -65,6 +65,8 @@ export const openHostHealth = async (context: HostContext, routing: Routing) => 
   // The root of this container is on the disk where the engine keeps all containers.
   const disks = watchDisks({
     paths: { engine: '/', state: STATE_DIR },
+    statePathOnHost: local.inspect.Mounts.find(({ Destination }) => Destination === STATE_DIR)
+      ?.Source,
     docker,
     mayPrune: () => isImageCleanupOn(context.identity.table),
     onChange,

@@ -1,6 +1,7 @@
 // Decides when a disk is nearly full, and words the warning. Pure.
 import type { StatsFs } from 'node:fs'
 import type { DiskUsage } from '../../drivers/docker/client.ts'
+import { shellQuote } from '../../lib/strings.ts'
 
 /** `engine` holds images, containers and volumes, and `state` the node's own files. */
 export type DiskName = 'engine' | 'state'
@@ -44,19 +45,37 @@ const reserveOf = (resource: Resource, total: number): number =>
 
 export const isDiskLow = ({ bytes, inodes }: DiskSpace): boolean => bytes.isLow || inodes.isLow
 
-/** The warnings are part of the host's record, so their only figures are those of `usage`, measured once. */
-export const listDiskWarnings = (disks: readonly DiskSpace[], usage?: DiskUsage): string[] =>
+/**
+ * The warnings are part of the host's record, so their figures must not change: `usage` is measured
+ * once. `statePath` is where the host has the node's state.
+ */
+export const listDiskWarnings = (
+  disks: readonly DiskSpace[],
+  statePath: string | undefined,
+  usage?: DiskUsage,
+): string[] =>
   disks
     .filter((disk, index) => isDiskLow(disk) && !disks.slice(0, index).some(isSameDisk(disk)))
-    .map(({ name, bytes }) => {
+    .map((disk) => {
+      const { name, bytes } = disk
       const problem = bytes.isLow ? 'is nearly full' : 'has few inodes left'
       const advice = usage
         ? describeUsage(usage, bytes.total)
         : 'see what uses it with: docker system df'
       return name === 'engine'
         ? `the disk of its Docker engine ${problem}; ${advice}`
-        : `the disk of its node's state volume ${problem}; free some, or it cannot save its records`
+        : `the disk of its node's state volume ${problem}: ${describeStateDisk(disk, statePath)}`
     })
+
+const describeStateDisk = ({ bytes, inodes }: DiskSpace, path: string | undefined): string => {
+  const limitOf = (resource: Resource, total: number) =>
+    reserveOf(resource, total) * RECOVERY_FACTOR
+  const need = bytes.isLow
+    ? `${formatBytes(limitOf('bytes', bytes.total))} of its ${formatBytes(bytes.total)} are`
+    : `${Math.ceil(limitOf('inodes', inodes.total))} of its ${inodes.total} inodes are`
+  const command = ['df', bytes.isLow ? '-h' : '-i', ...(path ? [shellQuote(path)] : [])].join(' ')
+  return `on a full disk, the node cannot save its records; delete files until ${need} free; to see the disk, run on that host: ${command}`
+}
 
 const formatBytes = (bytes: number): string =>
   bytes < 1e9 ? `${Math.round(bytes / 1e6)} MB` : `${(bytes / 1e9).toFixed(1)} GB`

@@ -15,6 +15,8 @@ import {
 type WatchDisksOptions = {
   /** A path on each disk. */
   paths: Readonly<Record<DiskName, string>>
+  /** Where the host has `paths.state`, if that is a mount. */
+  statePathOnHost?: string | undefined
   docker: Pick<Docker, 'diskUsage' | 'pruneBuildCache'>
   mayPrune(): boolean
   /** `warnings()` has changed. */
@@ -82,7 +84,7 @@ export const watchDisks = (options: WatchDisksOptions) => {
     if (shortage) void pruneIfDue()
     else if (isEngineDiskLow()) await beginShortage()
     const previous = warnings
-    warnings = listDiskWarnings(disks, shortage?.usage)
+    warnings = listDiskWarnings(disks, options.statePathOnHost, shortage?.usage)
     if (`${warnings}` !== `${previous}`) onChange()
   }
 

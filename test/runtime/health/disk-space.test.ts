@@ -42,13 +42,24 @@ describe('a disk', () => {
 
   test('has one warning that does not change with the figures, also if the state is on it', () => {
     const warnings = (freeGb: number, state = stats(freeGb, 100)): string[] =>
-      listDiskWarnings([assessDisk('engine', stats(freeGb, 100)), assessDisk('state', state)])
+      listDiskWarnings([assessDisk('engine', stats(freeGb, 100)), assessDisk('state', state)], '/s')
     assert.deepEqual(warnings(1), warnings(0.2))
     assert.match(warnings(1).join('\n'), /^the disk of its Docker engine is nearly full; .*df$/)
     assert.match(
       warnings(50, stats(5, 10, 10)).join('\n'),
       /^the disk .* state volume has few inodes/,
     )
+  })
+
+  test('of the state has a warning with the space to free, the path and a command', () => {
+    const warning = (state: ReturnType<typeof stats>, path?: string): string =>
+      `${listDiskWarnings([assessDisk('state', state)], path)}`
+    assert.match(
+      warning(stats(1, 40), '/mnt/my state'),
+      /until 3\.0 GB of its 40\.0 GB are free; .* on that host: df -h '\/mnt\/my state'$/,
+    )
+    assert.equal(warning(stats(1, 40)), warning(stats(0.2, 40)))
+    assert.match(warning(stats(5, 10, 10)), /until 75000 of its 2000000 inodes are free; .*df -i$/)
   })
 
   test('is measured, and left out if it cannot be', async (t) => {
