@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { formatReason } from '../../src/lib/steps.ts'
+import { describeUncheckedDependency } from '../../src/operations/project/outcome.ts'
 import type { ServiceDependency, ServiceSpec } from '../../src/spec/service/service-spec.ts'
 import { placed, spec } from '../runtime/replicas/fixtures.ts'
 import { deployed, job, needing, serviceOn, startsOf } from './job-fixtures.ts'
@@ -69,10 +70,14 @@ test('a dependent starts once its dependency is healthy', () => {
 })
 
 test('a dependency without a health check meets service_healthy when it is ready or has finished', () => {
-  for (const image of ['app', 'job']) {
+  for (const [image, warning] of [
+    ['app', /but db has no health check, .*; give db a healthcheck/],
+    ['job', /but db has exited, .*condition: service_completed_successfully$/],
+  ] as const) {
     const sim = deployed({ app: needing('db', 'service_healthy'), db: spec({ image }) }, 1)
     assert.deepEqual(sim.starts, ['shop/db/1 h1', 'shop/app/1 h1'])
     assert.deepEqual(serviceOn(sim, 'h1', 'app').unchecked, ['db'])
+    assert.match(describeUncheckedDependency('app', 'db', [serviceOn(sim, 'h1', 'db')]), warning)
   }
 })
 

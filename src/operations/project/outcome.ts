@@ -117,19 +117,29 @@ const isOptional = (name: string, services: readonly ServiceView[]): boolean => 
   )
 }
 
+/** Compose refuses both cases. */
+export const describeUncheckedDependency = (
+  name: string,
+  dependency: string,
+  services: readonly Pick<ServiceView, 'name' | 'replicas'>[],
+): string => {
+  const { replicas = [] } = services.find((service) => service.name === dependency) ?? {}
+  const start = `${name} depends on ${dependency} with condition: service_healthy, but ${dependency}`
+  return replicas.some(({ state }) => state === 'done')
+    ? `${start} has exited, so ${name} starts without it; if ${dependency} is meant to exit, write condition: service_completed_successfully`
+    : `${start} has no health check, so ${name} may start too early; give ${dependency} a healthcheck, or write condition: service_started`
+}
+
+/** `all` also has the project's services that were not requested. */
 export const warnOfDependencies = (
   services: readonly ServiceView[],
+  all: readonly ServiceView[],
   err: Screen,
   prefix: string,
 ): void => {
   for (const { name, skips = [], unchecked = [] } of services) {
-    for (const other of unchecked) {
-      const problem = `${name} waits for ${other} to be healthy, but ${other} has finished or has no health check`
-      warn(
-        err,
-        printable(`${problem}; Compose refuses that: add a healthcheck, or use service_started`),
-      )
-    }
+    for (const other of unchecked)
+      warn(err, printable(describeUncheckedDependency(name, other, all)))
     for (const skip of skips) {
       warn(err, printable(`${name} does not wait for a dependency: ${formatReason(skip, prefix)}`))
     }

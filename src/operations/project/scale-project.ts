@@ -40,6 +40,7 @@ export const scaleProject = async (
   if (lost) throw changedByAnother(lost, commandPrefix(context))
   warnOfDependencies(
     scaled.filter(({ wanted }) => wanted > 0),
+    views,
     err,
     commandPrefix(context),
   )

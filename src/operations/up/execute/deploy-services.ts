@@ -78,7 +78,7 @@ const storeAndAwait = async (
   const finished = released && { released, services, specs }
   const requested = services.filter(({ name }) => requestedVersions.has(name))
   const command = commandPrefix(context)
-  warnOfDependencies(requested, context.err, command)
+  warnOfDependencies(requested, services, context.err, command)
   warnOfMisplacement(requested, context.err)
   warnOfCrashLoops(requested, context.err, command)
   const advice = finished && [
