@@ -124,5 +124,5 @@ const describeChanges = ({ changes, rollback_to }: ReleaseView): string => {
 
 const describeReason = ({ outcome, reason = '', steps }: ReleaseView, prefix?: string): string =>
   outcome === 'overruled'
-    ? 'a later change on the other side of a partition won'
+    ? 'another host changed it at the same time or during a partition, and the later change won; to deploy this one, repeat its command'
     : formatReason({ reason, steps }, prefix)

@@ -187,7 +187,10 @@ describe('two releases with one number', () => {
     const screen = { columns: undefined, paint: (_: unknown, text: string) => text }
     const lines = renderReleases(history, screen, Date.parse(history[0]?.time ?? '')).split('\n')
     assert.match(lines[1] ?? '', /^shop\/web +2@h2 +0s ago +h2 +app \(1\) +deployed +\$PASSWORD$/)
-    assert.match(lines[2] ?? '', /^shop\/web +2@h1 +4s ago .* overruled .* side of a partition/)
+    assert.match(
+      lines[2] ?? '',
+      /^shop\/web +2@h1 +4s ago .* overruled .* at the same time or during a partition/,
+    )
     assert.match(lines[3] ?? '', /^shop\/web +1 .* superseded$/)
   })
 
