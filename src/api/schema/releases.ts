@@ -60,6 +60,9 @@ export const UpPreviewSchema = v.strictObject({
       ),
       release: v.optional(described(CountSchema, 'The number of the release that it would get.')),
       changes: v.array(describedString('The name of a setting that differs.')),
+      skipped_changes: v.optional(
+        v.array(describedString('A setting that differs, and stays because of `recreate: false`.')),
+      ),
       replicas: v.strictObject({ from: CountSchema, to: CountSchema }),
       runs: v.optional(described(v.boolean(), 'For a job: whether it would get a new run.')),
       problem: v.optional(describedString('Why a replica would get no host.')),

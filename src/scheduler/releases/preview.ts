@@ -12,7 +12,7 @@ import { placeReplicas } from '../choose-host.ts'
 import { withProtection } from '../custody/protection.ts'
 import { planProject } from '../desired-state.ts'
 import { listUnmetPlacements } from '../held-by-data.ts'
-import type { UpdateOptions } from '../recreate.ts'
+import { resolveSpec, type UpdateOptions } from '../recreate.ts'
 import { isWithoutHost, type Slot } from '../slots.ts'
 import { type ClusterState, type ServiceEdit, volumeKey } from '../state.ts'
 import type { ClusterView } from '../view.ts'
@@ -34,6 +34,8 @@ export type ServicePreview = {
   /** The number of the release that it would get. */
   release?: number
   changes: readonly string[]
+  /** The settings that differ from the request, and stay because of `recreate: false`. */
+  skipped_changes?: readonly string[]
   replicas: { from: number; to: number }
   /** For a job: whether it gets a new run. */
   runs?: boolean
@@ -87,7 +89,11 @@ export const previewProject = (
   return {
     state: { ...after.state, custody },
     ...(elsewhere.length > 0 && { data_elsewhere: elsewhere }),
-    services: edits.map((edit) => previewService(edit, before, after)),
+    services: edits.map((edit) => {
+      const preview = previewService(edit, before, after)
+      const skipped = options.recreate === false ? listSkippedChanges(edit, spec, before) : []
+      return skipped.length > 0 ? { ...preview, skipped_changes: skipped } : preview
+    }),
     volumes: [...new Set(mounted)].filter((volume) => !existing.has(volume)),
   }
 }
@@ -146,6 +152,16 @@ const previewService = (
     ...(steps && { steps }),
     ...(misplaced.length > 0 && { misplaced }),
   }
+}
+
+const listSkippedChanges = (
+  [serviceKey, { spec: kept }]: ServiceEdit,
+  { services }: ProjectSpec,
+  { state }: ClusterView,
+): string[] => {
+  const requested = services[splitServiceKey(serviceKey)[1]]
+  const wanted = requested && resolveSpec(requested, state.services.get(serviceKey), {})
+  return wanted && wanted.version !== kept.version ? diffSpecs(wanted, kept) : []
 }
 
 export const listRenewedCopies = (current: ServiceSpec, { paths = [] }: ServiceSpec): string[] =>

@@ -30,6 +30,18 @@ describe('the plan of up', () => {
     assert.doesNotMatch(await up('', OTHER), /not building/)
   })
 
+  test('warns of the changes that --no-recreate passes over, until they are deployed', async (t) => {
+    const { up } = await openShop(t)
+    const keep = (web: string) => up(web, OTHER, 'up --no-recreate --scale web=2')
+    await up('', OTHER, 'up --force-recreate')
+    assert.doesNotMatch(await keep(''), /warning/)
+    assert.deepEqual((await keep('user: ann')).match(/^warning: .*?,/gm), [
+      'warning: the changes to web (user) are not deployed,',
+    ])
+    assert.doesNotMatch(await up('user: ann', OTHER), /warning/)
+    assert.doesNotMatch(await keep('user: ann'), /warning/)
+  })
+
   test('names alert receivers, and never their URLs', async (t) => {
     const { up } = await openShop(t)
     const both = (number: number, more = '') => alerts(`[${hook(1)}, ${hook(number)}]`, more)

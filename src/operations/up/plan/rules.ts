@@ -15,6 +15,7 @@ import { warnOfFewMembers } from '../guards/few-members.ts'
 import { refuseNewerServiceKeys, refuseNewerSettings } from '../guards/newer-keys.ts'
 import { warnOfPlainPorts } from '../guards/plain-ports.ts'
 import { refuseImpossibleRenewal } from '../guards/renew-volumes.ts'
+import { warnOfSkippedChanges } from '../guards/skipped-changes.ts'
 import { refuseStaleVolumes } from '../guards/stale-volumes.ts'
 import { warnOfUnmetStandby } from '../guards/standby-warnings.ts'
 import type { ObservedCluster, ObservedEngine } from '../observe/observe-cluster.ts'
@@ -64,6 +65,7 @@ export const judgeDeploy = applyRules<ObservedUp>([
   warnOfFewMembers,
   warnOfUntriedBackup,
   warnOfPlainPorts,
+  warnOfSkippedChanges,
   warnOfExitedOneOffs,
   warnOfKeptOrphans,
 ])
