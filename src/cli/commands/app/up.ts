@@ -69,10 +69,10 @@ export const up = defineCommand<UpCommandOptions>({
       else {
         const address = await resolveEngineAddress(context)
         const machine = 'host' in address ? address.host : 'localhost'
+        for (const line of listUrlLines(urls)) out.line(line)
         for (const service of requested)
           for (const url of publishedAddresses(service, machine))
             out.line(`${service.name}  ${url}`)
-        for (const line of listUrlLines(urls)) out.line(line)
         if (urls.length === 0 && requested.every(({ open_at }) => open_at.length === 0))
           out.line(`${project.name} is running`)
       }
