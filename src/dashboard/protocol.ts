@@ -58,7 +58,16 @@ export type DashboardRelease = {
 }
 
 export type DashboardAlerts = {
-  alerts: readonly { id: string; summary: string; severity: string; state: string; sent?: string }[]
+  alerts: readonly {
+    id: string
+    summary: string
+    severity: string
+    state: string
+    project?: string
+    sent?: string
+    /** Why an open alert is not sent. */
+    unsent?: string
+  }[]
   receivers: readonly { name: string; projects: readonly string[]; error?: string }[]
 }
 

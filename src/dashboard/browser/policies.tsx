@@ -106,14 +106,14 @@ export const Alerts = ({ alerts, receivers }: DashboardAlerts) => (
   <Section title="Alerts">
     <ul class="parts">
       {alerts.length === 0 && <li class="quiet">No alert is open.</li>}
-      {alerts.map(({ id, summary, severity, state, sent }) => (
+      {alerts.map(({ id, summary, severity, state, sent, unsent = 'not sent' }) => (
         <li key={id}>
           <StatusIcon
             level={state === 'resolving' ? 'busy' : severity === 'critical' ? 'down' : 'warn'}
           />
           {summary}{' '}
           <span class="quiet">
-            · {state}, {sent ? `sent ${formatTime(sent)}` : 'not sent'}
+            · {state}, {sent ? `sent ${formatTime(sent)}` : unsent}
           </span>
         </li>
       ))}

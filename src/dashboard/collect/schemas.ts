@@ -199,7 +199,14 @@ const JobsResponseSchema = watchable({ jobs: loosen(JobsSchema.entries.jobs) })
 
 const AlertsResponseSchema = watchable({
   alerts: v.array(
-    pickLoosely(AlertsSchema.entries.alerts.item, ['id', 'summary', 'severity', 'state', 'sent']),
+    pickLoosely(AlertsSchema.entries.alerts.item, [
+      'id',
+      'summary',
+      'severity',
+      'state',
+      'sent',
+      'project',
+    ]),
   ),
   receivers: loosen(AlertsSchema.entries.receivers),
 })

@@ -1,4 +1,5 @@
 import { withHostState } from '../../views/diagnosis/problem-title.ts'
+import { describeUnsentAlert } from '../../views/text/unsent-alert.ts'
 import { shortenIds, toPlainText } from '../plain-text.ts'
 import type { DashboardAlerts, DashboardItem, DashboardProblem } from '../protocol.ts'
 
@@ -29,7 +30,11 @@ export const toPlainProblem = (problem: DashboardProblem): DashboardProblem => (
 })
 
 export const toPlainAlerts = ({ alerts, receivers }: DashboardAlerts): DashboardAlerts => ({
-  alerts: alerts.map((alert) => ({ ...alert, summary: withHostState(alert.summary) })),
+  alerts: alerts.map((alert) => ({
+    ...alert,
+    summary: withHostState(alert.summary),
+    ...(!alert.sent && alert.state === 'open' && { unsent: describeUnsentAlert(alert, receivers) }),
+  })),
   receivers: receivers.map((each) =>
     each.error ? { ...each, error: toPlainText(each.error) } : each,
   ),

@@ -4,8 +4,7 @@ import type { Table } from '../../cluster/store/table.ts'
 import { quorumMargin } from '../../scheduler/liveness.ts'
 import { hostName } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
-import { INGRESS_PROJECT } from '../../spec/ingress/system-project.ts'
-import { type AlertReceiver, listReceivers } from '../../spec/service/alert-receivers.ts'
+import { type AlertReceiver, hearsOf, listReceivers } from '../../spec/service/alert-receivers.ts'
 import type { ClusterProblem } from '../../views/diagnosis/problem.ts'
 import { rankActingHosts } from '../rank-acting-hosts.ts'
 import {
@@ -77,7 +76,7 @@ export const createAlerter = (table: Table) => {
         state.peerSentAt = now
       state.records = records
       const { memory, message, wakeAt } = planAlerts(state.memory, {
-        problems: problems.filter((problem) => concerns(problem, receiver)),
+        problems: problems.filter((problem) => hearsOf(receiver, problem)),
         records,
         canSee: (problem) => canSee(problem, view),
         isPlanned: (problem) => isPlanned(problem, view, table.now()),
@@ -111,9 +110,6 @@ export const createAlerter = (table: Table) => {
     return { deliveries, wakeAt: Math.min(...wakeTimes, ...rebootEnds) }
   }
 }
-
-const concerns = ({ project }: ClusterProblem, { projects }: AlertReceiver): boolean =>
-  !project || project === INGRESS_PROJECT || projects.includes(project)
 
 /** No all-clear comes from a minority, or for the disk, links or proxy of a host that is away. */
 const canSee = ({ kind, host = '' }: ClusterProblem, { liveness }: ClusterView): boolean => {

@@ -1,5 +1,6 @@
 import { isIP } from 'node:net'
 import { stableHash } from '../../lib/hash.ts'
+import { INGRESS_PROJECT } from '../ingress/system-project.ts'
 import type { AlertFormat, AlertSettings } from './policies.ts'
 
 /** A URL that gets alerts or heartbeats. Projects that name the same one share it. */
@@ -13,6 +14,12 @@ export type AlertReceiver = {
   /** `heartbeat_interval` or `resolve_after`: the shortest of its projects. */
   periodMs: number
 }
+
+/** The problems of hosts and their proxies go to the receivers of all projects. */
+export const hearsOf = (
+  { projects }: Pick<AlertReceiver, 'projects'>,
+  { project }: { project?: string | undefined },
+): boolean => !project || project === INGRESS_PROJECT || projects.includes(project)
 
 export const listReceivers = (
   settings: readonly [project: string, AlertSettings][],

@@ -6,6 +6,7 @@ import { formatStep, listStepLines } from '../../../lib/steps.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import type { Screen } from '../../../lib/terminal/screen.ts'
 import { formatAge } from '../../../spec/units.ts'
+import { describeUnsentAlert } from '../../../views/text/unsent-alert.ts'
 import { defineCommand, jsonOption } from '../../command.ts'
 import { formatProblemLine } from '../../output/problems.ts'
 
@@ -18,6 +19,7 @@ const SET_UP = {
 
 const describeAlert = (
   alert: AlertsView['alerts'][number],
+  receivers: AlertsView['receivers'],
   out: Screen,
   prefix: string,
 ): string[] => {
@@ -27,7 +29,9 @@ const describeAlert = (
     detail,
     ...symptoms.map((each) => [each.summary, each.detail].filter(Boolean).join(': ')),
     ...listStepLines(alert, prefix),
-    sent ? `sent ${formatAge(Date.now() - Date.parse(sent))} ago` : 'not sent',
+    sent
+      ? `sent ${formatAge(Date.now() - Date.parse(sent))} ago`
+      : describeUnsentAlert(alert, receivers),
   ]
   return [
     formatProblemLine(alert, out),
@@ -54,7 +58,8 @@ export const alertsLs = defineCommand<{ json?: boolean }>({
       return 0
     }
     const prefix = commandPrefix(context)
-    for (const line of alerts.flatMap((alert) => describeAlert(alert, out, prefix))) out.line(line)
+    for (const line of alerts.flatMap((alert) => describeAlert(alert, receivers, out, prefix)))
+      out.line(line)
     if (alerts.length === 0) out.line('no alert is open')
     if (receivers.length === 0) err.line(`alerts are sent nowhere; ${formatStep(SET_UP, prefix)}`)
     for (const receiver of receivers) {
