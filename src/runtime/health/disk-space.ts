@@ -51,7 +51,7 @@ export const isDiskLow = ({ bytes, inodes }: DiskSpace): boolean => bytes.isLow 
  */
 export const listDiskWarnings = (
   disks: readonly DiskSpace[],
-  statePath: string | undefined,
+  statePath?: string,
   usage?: DiskUsage,
 ): string[] =>
   disks
