@@ -14,6 +14,13 @@ import type { RiskCause, StrandedUnit } from './cause.ts'
 import { findHostCauses, listLiveHosts } from './host-causes.ts'
 import { findWritableMountCauses } from './resource-causes.ts'
 
+const UNKNOWN_ANONYMOUS_VOLUME: RiskCause = {
+  code: 'anonymous-volume',
+  subject: 'a path that its image or file declares',
+}
+
+const OTHER_CAUSES_FIRST = { text: 'first remove the causes above that rule out a standby copy' }
+
 /** A global service would start on another host with data of its own. */
 export const hasData = ({ after, serviceKeys }: StrandedUnit): boolean =>
   listSpecs(after.state, serviceKeys).some(
@@ -22,9 +29,9 @@ export const hasData = ({ after, serviceKeys }: StrandedUnit): boolean =>
 
 export const findDataCauses = (unit: StrandedUnit): RiskCause[] => {
   const uncopyable = unit.serviceKeys.flatMap((key) => findUncopyableData(key, unit.after.state))
-  // `up` refuses a standby copy beside such data, so that advice has to wait.
   const causes = [
-    ...(uncopyable.length > 0 ? uncopyable : findMissingProtection(unit)),
+    ...uncopyable,
+    ...(uncopyable.length > 0 ? findLaterProtection(unit) : findMissingProtection(unit)),
     ...findTargetCauses(unit),
   ]
   return causes.length > 0 ? causes : findCopyCauses(unit)
@@ -50,9 +57,23 @@ export const listDriverVolumes = ({ host }: ServiceSpec): string[] =>
   })
 
 const findMissingProtection = (unit: StrandedUnit): RiskCause[] => {
-  const { state, liveness } = unit.after
-  const volumes = listVolumes(unit).map((name) => ({ name }))
-  if (volumes.length === 0) return listAnonymousVolumes(unit)
+  const volumes = listVolumes(unit)
+  if (volumes.length > 0) return checkStandbyPolicy(unit, volumes)
+  const known = listAnonymousVolumes(unit)
+  return known.length > 0 ? known : [UNKNOWN_ANONYMOUS_VOLUME]
+}
+
+/** What the volumes beside uncopyable data lack. `up` refuses a standby copy while that data is there. */
+const findLaterProtection = (unit: StrandedUnit): RiskCause[] => {
+  const withDriver = listSpecs(unit.after.state, unit.serviceKeys).flatMap(listDriverVolumes)
+  const volumes = listVolumes(unit).filter((name) => !withDriver.includes(name))
+  const causes = volumes.length > 0 ? checkStandbyPolicy(unit, volumes) : listAnonymousVolumes(unit)
+  return causes.map((cause) => ({ ...cause, steps: [OTHER_CAUSES_FIRST] }))
+}
+
+const checkStandbyPolicy = ({ after }: StrandedUnit, names: readonly string[]): RiskCause[] => {
+  const { state, liveness } = after
+  const volumes = names.map((name) => ({ name }))
   const policy = findStandbyPolicy(state, volumes)
   // The standby of one volume applies to all of the unit.
   if (!policy) return [{ code: 'no-standby', subject: volumes[0]?.name }]
@@ -61,15 +82,12 @@ const findMissingProtection = (unit: StrandedUnit): RiskCause[] => {
 }
 
 /** Their paths are known once a container has mounted them. */
-const listAnonymousVolumes = ({ after, serviceKeys, deadHost }: StrandedUnit): RiskCause[] => {
-  const code = 'anonymous-volume' as const
-  const known = [...after.state.volumes.values()].flatMap(({ host, state, service, anonymous }) =>
+const listAnonymousVolumes = ({ after, serviceKeys, deadHost }: StrandedUnit): RiskCause[] =>
+  [...after.state.volumes.values()].flatMap(({ host, state, service, anonymous }) =>
     anonymous && host === deadHost && state !== 'unused' && serviceKeys.includes(service)
-      ? { code, subject: anonymous.target, source: service }
+      ? { code: 'anonymous-volume' as const, subject: anonymous.target, source: service }
       : [],
   )
-  return known.length > 0 ? known : [{ code, subject: 'a path that its image or file declares' }]
-}
 
 const findSeries = (unit: StrandedUnit) => {
   const names = listVolumes(unit)

@@ -30,6 +30,11 @@ const listUnique = (risks: readonly Risk[], read: (risk: Risk) => string | reado
 const knownCode = ({ code }: Risk): RiskCode =>
   CODES.includes(code) ? (code as RiskCode) : 'other'
 
+const fillCommand = (template: string, { subject, code, sources }: Risk): string =>
+  template.replace(/SUBJECT|SERVICE/g, (name) =>
+    shellQuote(name === 'SUBJECT' ? (subject ?? code) : (sources[0] ?? '')),
+  )
+
 /** Describes risks that have the same code as one. Each list has at most `maxNames` entries. */
 export const describeRisks = (risks: readonly Risk[], maxNames = Infinity): RiskDescription => {
   const [reason, text, action]: RiskText = RISK_TEXTS[risks.map(knownCode)[0] ?? 'other']
@@ -40,16 +45,19 @@ export const describeRisks = (risks: readonly Risk[], maxNames = Infinity): Risk
   const link = services.every((key) => sources.includes(key))
     ? ''
     : ` (in ${list(sources)}; a shared volume or namespace ties them together)`
-  const fill = (template: string): string =>
-    template.replace(/SUBJECT|SERVICE/g, (name) =>
-      shellQuote((name === 'SUBJECT' ? subjects : sources)[0] ?? ''),
-    )
+  // A command takes one service or path, so each risk needs its own.
+  const commands = action ? listUnique(risks, (risk) => fillCommand(action.command, risk)) : []
+  const [command, ...others] = commands.slice(0, maxNames)
   return {
     title: `${list(services)} ${services.length > 1 ? 'need' : 'needs'} ${list(listUnique(risks, ({ host }) => host))}`,
     reason: reason.replace('SUBJECT', () => list(subjects)) + link,
     steps: [
       ...(risks[0]?.steps ?? []),
-      { text: fill(text), ...(action && { command: fill(action.command) }) },
+      {
+        text: text.replace('SUBJECT', () => shellQuote(subjects[0] ?? '')),
+        ...(command && { command }),
+      },
+      ...others.map((other) => ({ text: 'and', command: other })),
     ],
     isAfterLoss: action?.isAfterLoss ?? false,
   }

@@ -3,12 +3,13 @@
 
 type Action = { command: string; isAfterLoss?: true }
 
-/** `SUBJECT` and `SERVICE` are filled in: in a reason with a list, and in an advice with the first of it. */
+/** `SUBJECT` and `SERVICE` are filled in: in a reason with a list, and in a command for each risk. */
 export type RiskText = readonly [reason: string, advice: string, action?: Action]
 
 const BY_LABEL =
   'label all such hosts (with host label) and add a constraint node.labels.KEY == VALUE'
 const FAILOVER = 'failover: { max_loss: 15m }'
+const STANDBY = `x-serfnode: { standby: { every: 5m, ${FAILOVER} } }`
 
 /** In the order in which to deal with them. */
 export const RISK_TEXTS = {
@@ -47,11 +48,11 @@ export const RISK_TEXTS = {
   ],
   'no-standby': [
     'no standby copy of SUBJECT',
-    `add to the volume: x-serfnode: { standby: { every: 5m, ${FAILOVER} } }; a failover needs three hosts, and loses the writes since the last copy`,
+    `add to the volume: ${STANDBY}; a failover needs three hosts, and loses the writes since the last copy`,
   ],
   'anonymous-volume': [
     'an anonymous volume at SUBJECT',
-    'mount a tmpfs there if it is only a cache; otherwise mount a named volume with a standby copy at an unused path, since both are then copied',
+    `if it is only a cache, add that path to the service's tmpfs; to keep its data, add keep:/unused to the service's volumes, and declare the volume keep with ${STANDBY}; the anonymous volume is then copied along with it`,
   ],
   'two-hosts': [
     'a standby copy takes over by itself only with failover, and three hosts up',

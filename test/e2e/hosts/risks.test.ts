@@ -35,7 +35,7 @@ describe('what would not survive the death of a host', { skip: noLab() }, () => 
     await h1.docker('exec', 'shop-db-1', 'sh', '-c', 'echo row > /data/rows')
     assert.match(
       await runForMessages(h1, 'host', 'add', `root@${h2.address}`),
-      /shop\/db needs h1: an anonymous volume at \/data\n.*unused path.*\n?$/,
+      /shop\/db needs h1: an anonymous volume at \/data\n.*keep:\/unused.*\n?$/,
     )
     assert.doesNotMatch(await compose('up', '-d'), REPORT)
     assert.doesNotMatch(await runForMessages(h2, 'scale', 'db=1'), REPORT)

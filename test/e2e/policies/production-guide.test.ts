@@ -41,6 +41,9 @@ volumes:
 
 const BACKUP = parse(snippet('data/dumps-and-archives.md', 'Dump the database every night', 'yaml'))
 
+// This cluster has two hosts.
+delete BACKUP.volumes.backups['x-serfnode'].standby.failover
+
 const FILE = stringify({
   ...SHOP,
   services: { ...SHOP.services, ...BACKUP.services },
@@ -93,12 +96,7 @@ describe('the commands of the guides to alerts, dumps and CI', { skip: noLab() }
   after(() => lab?.close())
 
   test('deploy the shop, and reach the receiver and the monitor', async () => {
-    const firstDeploy = [
-      'serfnode up db',
-      `serfnode host add root@${h2.address}`,
-      'serfnode host label h2 backups=yes',
-      'serfnode up',
-    ]
+    const firstDeploy = ['serfnode up db', `serfnode host add root@${h2.address}`, 'serfnode up']
     await follow(h1, firstDeploy.join('\n'))
     assert.match(await fetchShop(h2), /^one /)
     assert.match(await follow(h1, ALERTS), /no alert is open/)
@@ -106,9 +104,10 @@ describe('the commands of the guides to alerts, dumps and CI', { skip: noLab() }
     await untilEqual(async () => (await receiver.requests('/beat')).length > 0, true)
   })
 
-  test('dump the database on the other host, and restore it', async () => {
+  test('dump the database, copy the dump to the other host, and restore it', async () => {
     await sql('create table orders as select 42 as id')
-    assert.match(await follow(h1, DUMP), / on h2 .*\.dump/s)
+    assert.match(await follow(h1, DUMP), /\.dump/)
+    assert.match(await follow(h1, 'serfnode volume copy backup 2>&1'), /copied shop_backups to h/)
     await sql('delete from orders')
     await follow(h1, RESTORE)
     assert.equal(await sql('select id from orders'), '42')

@@ -1,5 +1,9 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { parse } from 'yaml'
+import { formatAllRisks } from '../../../src/views/text/describe-risks.ts'
+import { IMAGE_WITH_VOLUME } from '../../scheduler/simulated-mounts.ts'
+import { snippet } from '../../support/docs.ts'
 import { app, constrained, loadSpecs, openCluster, WITH_FAILOVER } from './deployed-file.ts'
 
 const PINNED = constrained('node.hostname == h1')
@@ -100,10 +104,33 @@ describe("the risks of a host's death", () => {
     await sim.assertSurvives('app')
   })
 
-  test('advise no standby copy while up would refuse it', async () => {
+  test('name a volume together with a folder beside it, which has to go first', async () => {
     const sim = await openCluster()
     await sim.deploy(app({ volumes: ['data:/data', './logs:/logs'] }, { volumes: { data: {} } }))
-    assert.deepEqual(sim.causes(), ['writable-folder ./logs'])
+    assert.deepEqual(sim.causes(), ['writable-folder ./logs', 'no-standby shop_data'])
+    assert.match(`${formatAllRisks(sim.risks()).at(-1)}`, /first remove .*; add to the volume/)
+    await sim.deploy(DATABASE)
+    await sim.assertSurvives('app')
+  })
+
+  test('name an anonymous volume together with a folder beside it', async () => {
+    const sim = await openCluster()
+    await sim.deploy(app({ image: IMAGE_WITH_VOLUME, volumes: ['./logs:/logs'] }))
+    assert.deepEqual(sim.causes(), ['writable-folder ./logs', 'anonymous-volume /data'])
+  })
+
+  test("do not include the guide's nightly dump, once its volume exists", async () => {
+    const sim = await openCluster()
+    const file = parse(
+      snippet('data/dumps-and-archives.md', 'Dump the database every night', 'yaml'),
+    )
+    const { image: _, environment: __, depends_on: ___, ...job } = file.services.backup
+    await sim.deploy(app(job, { volumes: file.volumes }))
+    assert.deepEqual(sim.causes(), ['no-run'])
+    const imported = sim.importOn('h2', 5n, 'shop_backups')
+    await sim.until(() => sim.having('standby', 'shop_backups').length > 0)
+    assert.equal(await imported, undefined)
+    await sim.until(() => sim.risks().length === 0)
   })
 
   test('count a standby copy only once it is complete, and while its host would take over', async () => {
