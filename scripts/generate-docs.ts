@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
-import { cliReferencePage } from '../src/cli/help/reference-page.ts'
+import { cliReferencePages } from '../src/cli/help/reference-pages.ts'
 import { composeSchema } from '../src/spec/compose/extension-reference/compose-schema.ts'
 import { extensionPage } from '../src/spec/compose/extension-reference/extension-page.ts'
 import { composeKeysPage } from '../src/spec/compose/reference-page.ts'
@@ -8,11 +8,11 @@ import { settingsPage } from '../src/spec/node-file/reference-page.ts'
 import { serfnodeSchema } from '../src/spec/node-file/serfnode-yml.ts'
 
 // Awaited here because commands are loaded on demand.
-const cliReference = await cliReferencePage()
+const cliPages = Object.entries(await cliReferencePages())
 
 /** The files that are generated from the source, by their path in the project. */
 export const generatedFiles = (): Record<string, string> => ({
-  'docs/reference/cli.md': cliReference,
+  ...Object.fromEntries(cliPages.map(([name, text]) => [`docs/reference/${name}`, text])),
   'docs/reference/compose-keys.md': composeKeysPage(),
   'docs/reference/serfnode-yml.md': settingsPage(),
   'docs/reference/x-serfnode.md': extensionPage(),

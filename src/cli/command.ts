@@ -1,5 +1,5 @@
 // The contract between `run-cli.ts` and the files under `commands/`: what a command declares and
-// what it may use. Help, shell completion and docs/reference/cli.md derive from these declarations.
+// what it may use. Help, shell completion and the command reference derive from these declarations.
 
 import { Argument, Option } from 'commander'
 import type { OpenClusterSession } from '../connect/clusters/cluster-session.ts'

@@ -1,8 +1,6 @@
 import assert from 'node:assert/strict'
-import { readFile } from 'node:fs/promises'
 import { describe, test } from 'node:test'
 import { HELP_GROUPS } from '../../src/cli/help/groups.ts'
-import { cliReferencePage } from '../../src/cli/help/reference-page.ts'
 import { ALIASES, COMMANDS } from '../../src/cli/registry.ts'
 import { serfnode } from './harness.ts'
 
@@ -87,10 +85,4 @@ describe('the help of a command', () => {
     assert.equal((await serfnode(['help', 'host'])).stdout, stderr)
     assert.match((await serfnode(['host', 'drian'])).stderr, /Did you mean drain\?/)
   })
-})
-
-test('docs/reference/cli.md is current, and has a section for each command', async () => {
-  const page = await readFile(new URL('../../docs/reference/cli.md', import.meta.url), 'utf8')
-  assert.equal(page, await cliReferencePage(), 'run: node --import tsx scripts/generate-docs.ts')
-  for (const name of currentNames) assert.ok(page.includes(`\n### serfnode ${name}\n`), name)
 })

@@ -1,9 +1,9 @@
-// Decides where docs/reference/cli.md explains an option that several commands have.
+// Decides where the command reference explains an option that several commands have.
 
-/** An option as the page shows it. Two are the same option only if `row` is the same. */
+/** An option as a page shows it. Two are the same option only if `row` is the same. */
 export type OptionRow = { flag: string; row: readonly [flags: string, meaning: string] }
 
-/** A place on the page that explains these options. */
+/** A section that explains these options. */
 export type OptionSource = { link: string; options: readonly OptionRow[] }
 
 type OptionPlan = {
