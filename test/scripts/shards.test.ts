@@ -50,7 +50,7 @@ describe('the tests of this project', () => {
     const minutes = estimateCiMinutes(await readFiles(), readShards(), readDurations())
     assert.ok(
       Math.max(...minutes) <= CI_BUDGET_MINUTES,
-      `minutes with each shard: ${minutes.map(Math.ceil).join(', ')}; see "CI" in CONTRIBUTING.md`,
+      `minutes with each shard: ${minutes.map(Math.ceil).join(', ')}; see "CI" in docs/internals/testing.md`,
     )
   })
 })

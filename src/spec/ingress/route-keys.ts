@@ -1,5 +1,5 @@
 // The keys of a route besides `url` and `port`. The type `Route`, the parser, the stored schema, the
-// manual and the plan of `up` follow from this table. CONTRIBUTING.md has the steps for a new key.
+// manual and the plan of `up` follow from this table. For a new key, see docs/internals/adding-a-key.md.
 import * as v from 'valibot'
 import { stableHash } from '../../lib/hash.ts'
 import { readonlyArray } from '../../lib/json-schemas.ts'

@@ -43,7 +43,7 @@ export type Autoscale = v.InferOutput<typeof AutoscaleSchema>
 export const clampReplicas = (count: number, { min, max }: Autoscale): number =>
   Math.min(max, Math.max(min, count))
 
-/** The kinds of receivers, with their text in the manual. CONTRIBUTING.md has the steps for a new one. */
+/** The kinds of receivers, with their text in the manual. For a new one, see docs/internals/adding-a-key.md. */
 export const RECEIVER_KINDS = {
   webhook: 'Gets each alert as JSON, in a `POST`.',
   ntfy: 'A topic of ntfy.',

@@ -1,5 +1,5 @@
 // The soak test: an app on three hosts of the lab goes through a plan of faults and user actions.
-// CONTRIBUTING.md describes its use.
+// docs/internals/soak-test.md describes its use.
 import { appendFileSync } from 'node:fs'
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
