@@ -40,11 +40,11 @@ const indexBlocks = (): string[] => [
   'A command acts on the cluster that you have selected, or else on the Docker engine of this machine. `-c` or `-H` chooses another for one command.',
   codeBlock([USAGE]),
   '`serfnode help COMMAND` prints all options of a command, and more examples than these pages have.',
-  ...REFERENCE_GROUPS.map(({ file, title, commands }) => {
-    const links = commands.map((name) => link(name, name.replace(/^compose /, '')))
-    return `**[${title}](${file}):** ${links.join(', ')}`
-  }),
   'The exit code is 0 for success, 2 for a usage or configuration error, 1 for any other failure, and 130 after Ctrl-C. A command also fails if its [output is incomplete](output.md).',
+  ...REFERENCE_GROUPS.flatMap(({ title, commands }) => [
+    `## ${title}`,
+    commands.map((name) => link(name, name.replace(/^compose /, ''))).join(', '),
+  ]),
   '## Global options and variables',
   'Every command takes these options, which choose the cluster or the Docker engine:',
   list(ENGINE_OPTIONS.map(codeAndText)),
