@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { appendFile, mkdir, readdir } from 'node:fs/promises'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { CommandError } from '../../lib/command-error.ts'
 import { COMPOSE_FILE_NAMES } from '../../spec/compose/load/locate-project.ts'
 import { parseEnvFile } from '../../spec/container/env-file.ts'
@@ -21,7 +21,7 @@ export type AddedRecipe = {
   kept: string[]
   /** The lines that include the recipe. */
   include: string
-  /** The project's own Compose file, which still needs these lines. */
+  /** The project's own Compose file, if it still needs these lines. */
   composeFile: string | undefined
 }
 
@@ -46,7 +46,21 @@ export const addRecipe = async (name: string, folder: string): Promise<AddedReci
     await appendFile(envFile, passwordLines(text, generated), { mode: 0o600 })
   await writeProjectFiles(folder, files)
   const kept = passwords.filter((variable) => !generated.includes(variable))
-  return { files: [...files.keys()], generated, kept, include, composeFile }
+  const needsInclude = composeFile && !(await namesRecipe(resolve(folder, composeFile), name))
+  return {
+    files: [...files.keys()],
+    generated,
+    kept,
+    include,
+    composeFile: needsInclude ? composeFile : undefined,
+  }
+}
+
+/** Whether the recipe's path stands in the file, outside a comment. */
+const namesRecipe = async (file: string, name: string): Promise<boolean> => {
+  const { text = '' } = await tryReadText(file, readTextFile)
+  const words = text.replace(/#.*/g, '').split(/[\s,'"[\]{}]+/)
+  return words.some((word) => word.replace(/^\.\//, '') === `${name}/compose.yaml`)
 }
 
 const findRecipe = async (name: string): Promise<string> => {

@@ -55,6 +55,21 @@ describe('serfnode init --recipe', () => {
     assert.deepEqual((await readdir(dir)).sort(), ['.env', 'docker-compose.yml', 'postgres'])
   })
 
+  test('prints no lines to add only if the Compose file includes the recipe already', async () => {
+    const advises = async (text: string): Promise<boolean> => {
+      await rm(join(dir, 'postgres'), { recursive: true, force: true })
+      await writeFile(join(dir, 'compose.yaml'), text)
+      return (await init()).stdout.includes('Add this')
+    }
+    assert.equal(
+      await advises(await readFile(join(ROOT, 'examples/shop/compose.yaml'), 'utf8')),
+      false,
+    )
+    assert.equal(await advises('include:\n  - ./postgres/compose.yaml\n'), false)
+    assert.equal(await advises('# include: [postgres/compose.yaml]\n'), true)
+    assert.equal(await advises('include: [old-postgres/compose.yaml]\n'), true)
+  })
+
   const SAVED_WITH_PASSWORD = {
     'without a last line break': 'A=1\nPOSTGRES_PASSWORD=mine',
     'on Windows': '\ufeffPOSTGRES_PASSWORD=mine\r\nA=1\r\n',
