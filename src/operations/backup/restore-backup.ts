@@ -104,7 +104,8 @@ const whileStopped = async (restore: Restore): Promise<void> => {
   }
   const progress: { isChanged?: true; undo?: string | undefined } = {}
   try {
-    assertNoProblems(await stopReplicas(running.control, running.targets))
+    // A last standby copy would only prolong the outage, since each volume is replaced or in use again soon.
+    assertNoProblems(await stopReplicas(running.control, running.targets, { skipsCopies: true }))
     await replaceAll(restore, (undo) => Object.assign(progress, { isChanged: true, undo }))
   } catch (error) {
     const start = `${commandPrefix(context)} start`
