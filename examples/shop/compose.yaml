@@ -6,13 +6,20 @@ include: [postgres/compose.yaml]
 x-serfnode:
   alerts:
     ntfy: ${NTFY_URL:?}
+  # Stores the orders and the pictures outside the cluster every night, if BACKUP_TO is set.
+  backup:
+    to: ${BACKUP_TO:-}
+    environment:
+      RESTIC_PASSWORD: ${BACKUP_PASSWORD:-}
+      AWS_ACCESS_KEY_ID: ${S3_KEY:-}
+      AWS_SECRET_ACCESS_KEY: ${S3_SECRET:-}
 
 x-app: &app
   build: ./app
   image: shop-app
   # Every `up` builds, so it deploys the code as it is.
   pull_policy: build
-  environment: &database
+  environment:
     PGHOST: db
     PGUSER: postgres
     PGPASSWORD: ${POSTGRES_PASSWORD:?}
@@ -60,29 +67,9 @@ services:
       - ./uploads.conf:/etc/nginx/conf.d/default.conf:ro
       - uploads:/uploads
 
-  backup:
-    image: postgres:17
-    environment: *database
-    command: sh /backup.sh
-    working_dir: /backups
-    volumes:
-      - ./backup.sh:/backup.sh:ro
-      - backups:/backups
-    # Replaces the anonymous volume that the image declares.
-    tmpfs: [/var/lib/postgresql/data]
-    depends_on:
-      db: { condition: service_healthy }
-    x-serfnode:
-      schedule: { cron: "30 2 * * *", timeout: 1h }
-
 volumes:
   uploads:
     x-serfnode:
       standby:
         every: 1m
         failover: { after: 30s, max_loss: 10m }
-  backups:
-    x-serfnode:
-      standby:
-        every: 10m
-        failover: { after: 2m, max_loss: 1h }

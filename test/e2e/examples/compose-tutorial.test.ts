@@ -48,8 +48,8 @@ describe('a reader with a laptop and three servers', { skip: noLab() }, () => {
     await rented.makePrimary('h1')
   })
 
-  test('gets a test alert, a dump, and the all-clear', async () => {
-    assert.match(await tutorial.follow('alerts test'), /\.dump/)
+  test('gets a test alert and the all-clear', async () => {
+    await tutorial.follow('alerts test')
     assert.match(await rented.alerts(), /alerts from Serfnode arrive here/)
     await tutorial.repeat('what-if')
   })

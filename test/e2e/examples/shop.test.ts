@@ -1,13 +1,12 @@
 // @test tier=proof needs=docker,pebble,newest-engine alone
 // The proof of the whole: examples/shop on rented servers, under a customer who never stops ordering.
-// What each step has cost that customer is saved in .cache/shop.json.
+// What each step has cost that customer is saved in .cache/shop.md. `shop-maintenance` has the reboot
+// and the restores.
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { CACHE, ROOT } from '../../../scripts/setup/paths.ts'
+import { ROOT } from '../../../scripts/setup/paths.ts'
 import { VERSION } from '../../../src/lib/version.ts'
 import { STAGED_IMAGE } from '../../../src/operations/upgrade/read-installation.ts'
 import { eventually, untilEqual, untilMatch } from '../../support/eventually.ts'
@@ -16,7 +15,8 @@ import { PACKAGE_FILE } from '../../support/lab/laptop.ts'
 import { noLab } from '../../support/lab/requirements.ts'
 import { publicAddress } from '../../support/lab/server-networks.ts'
 import { buildRelease, RELEASE_COMMITS, RELEASES, type Release } from '../../support/released.ts'
-import { startOrdering } from '../../support/shop/orders.ts'
+import { reportCosts } from '../../support/shop/cost-report.ts'
+import { type Customer, startOrdering } from '../../support/shop/orders.ts'
 import {
   DOMAIN,
   FAILOVER_PATIENCE_MS,
@@ -26,8 +26,9 @@ import {
 
 const [[PREVIOUS, PREVIOUS_COMMIT] = ['', '']] = RELEASE_COMMITS
 const PREVIOUS_IMAGE = 'sntest-shop-previous'
-/** The shop's file from before there were recipes, which has one PostgreSQL with a standby copy. */
-const SINGLE_DATABASE = `${execFileSync('git', ['show', `${RELEASES.routes}:examples/shop/compose.yaml`], { cwd: ROOT })}`
+/** A file of the shop from before there were recipes, when it had one PostgreSQL and a job for dumps. */
+const readOldFile = (name: string): string =>
+  `${execFileSync('git', ['show', `${RELEASES.routes}:examples/shop/${name}`], { cwd: ROOT })}`
 const CURL = `curl -fsS --connect-timeout 5 https://${DOMAIN}`
 
 describe('the shop on three servers with a firewall, two interfaces and the newest engine', {
@@ -35,38 +36,19 @@ describe('the shop on three servers with a firewall, two interfaces and the newe
 }, () => {
   let release: Release
   let rented: RentedServers
-  let customer: Awaited<ReturnType<typeof startOrdering>>
+  let customer: Customer
   let picture: string
-  const costs: Record<string, object> = {}
 
   const shell = (line: string, expectedCode = 0) => rented.laptop.shell(line, expectedCode)
-  const untilProtected = () =>
-    eventually(
-      async () => {
-        assert.equal((await shell('serfnode host ls')).match(/^h\d +up /gm)?.length, 3)
-        assert.match(await shell('serfnode what-if'), /no running service would stop/)
-      },
-      { every: 2_000, within: FAILOVER_PATIENCE_MS },
-    )
-  const endStep = async (name: string) => {
-    const cost = await customer.endStep()
-    const { placed, secondsWithoutService, lost } = cost
-    costs[name] = {
-      orders: placed,
-      'seconds without service': secondsWithoutService,
-      'orders lost': lost.length,
-    }
-    return cost
-  }
   const assertUnnoticed = async (name: string) => {
-    const { failed, lost } = await endStep(name)
+    const { failed, lost } = await customer.endStep(name)
     assert.deepEqual({ failed, lost }, { failed: [], lost: [] })
   }
   const lose = async (name: string) => {
-    await untilProtected()
+    await rented.untilProtected()
     await rented.makePrimary(name)
-    await untilProtected()
-    assert.deepEqual((await endStep(`switch of the primary to ${name}`)).lost, [])
+    await rented.untilProtected()
+    assert.deepEqual((await customer.endStep(`switch of the primary to ${name}`)).lost, [])
     await rented.lab.kill(name)
 
     await untilMatch(rented.alerts, new RegExp(`${name} is (lost|unreachable)`))
@@ -74,7 +56,7 @@ describe('the shop on three servers with a firewall, two interfaces and the newe
       every: 1_000,
       within: FAILOVER_PATIENCE_MS,
     })
-    assert.deepEqual((await endStep(`loss of ${name}, with the primary`)).lost, [])
+    assert.deepEqual((await customer.endStep(`loss of ${name}, with the primary`)).lost, [])
     assert.notEqual(await rented.findPrimary(), name)
   }
 
@@ -90,7 +72,7 @@ describe('the shop on three servers with a firewall, two interfaces and the newe
     await rented.laptop.host.exec(['sh', '-ec', `${command}; chmod +x /srv/bin/serfnode`])
   })
   after(async () => {
-    await writeFile(join(CACHE, 'shop.json'), JSON.stringify(costs, null, 2))
+    await reportCosts('shop', customer?.costs ?? [])
     await rented?.close()
     await release?.remove()
   })
@@ -99,7 +81,8 @@ describe('the shop on three servers with a firewall, two interfaces and the newe
     await shell(
       'cp compose.yaml replicated.yaml; cp .env.example .env; echo DB_PASSWORD=tea4two >>.env',
     )
-    await rented.laptop.host.write('/srv/shop/compose.yaml', SINGLE_DATABASE)
+    for (const name of ['compose.yaml', 'backup.sh'])
+      await rented.laptop.host.write(`/srv/shop/${name}`, readOldFile(name))
     await rented.editSettings()
     const logins = rented.servers.map((server) => `root@${publicAddress(server)}`)
     await rented.follow(`serfnode host add --new shop ${logins.join(' ')}\nserfnode up`)
@@ -107,7 +90,7 @@ describe('the shop on three servers with a firewall, two interfaces and the newe
     assert.equal(await shell(`${CURL}${picture}`), 'pixels')
     assert.match(await shell(`${CURL}${picture} -X DELETE`, 22), /403/)
     await shell('serfnode jobs run backup')
-    await untilProtected()
+    await rented.untilProtected()
     customer = await startOrdering(rented.laptop)
     await assertUnnoticed('nothing')
   })
@@ -134,12 +117,12 @@ describe('the shop on three servers with a firewall, two interfaces and the newe
   test('its database goes into the PostgreSQL recipe as the guide says, with every order', async () => {
     await shell(`serfnode stop web worker
       serfnode exec -T db pg_dump -U postgres --format=custom postgres >shop.dump
-      serfnode down db
+      serfnode down db backup
       cp replicated.yaml compose.yaml; serfnode init --recipe postgres
       serfnode up db`)
     await shell(`serfnode exec -T db on-primary pg_restore --clean --if-exists --single-transaction --dbname=postgres <shop.dump
       serfnode up`)
-    assert.deepEqual((await endStep('change to the recipe')).lost, [])
+    assert.deepEqual((await customer.endStep('change to the recipe')).lost, [])
   })
 
   test('an update of the code, the schema and a mounted file costs no order', async () => {
@@ -163,19 +146,16 @@ describe('the shop on three servers with a firewall, two interfaces and the newe
     test(`the loss of ${name} loses no order, and neither does its return`, async () => {
       await lose(name)
       await rented.boot(rented.lab.host(name))
-      await untilProtected()
-      assert.deepEqual((await endStep(`return of ${name}`)).lost, [])
+      await rented.untilProtected()
+      assert.deepEqual((await customer.endStep(`return of ${name}`)).lost, [])
     })
 
-  test('the worker ships the orders, and the backup holds them', async () => {
+  test('the worker ships the orders', async () => {
     const { item } = (await customer.readStored()).at(-1)!
     await untilEqual(
       async () => (await customer.readStored()).find((order) => order.item === item)?.shipped,
       true,
     )
-    await shell('serfnode jobs run backup')
-    const dump = 'serfnode compose run --rm -T --no-deps backup pg_restore --file=- latest'
-    assert.match(await shell(dump), new RegExp(`\\t${item}\\t`))
   })
 
   test('the loss of h3 loses no order', () => lose('h3'))

@@ -9,6 +9,7 @@ import { DOMAIN, TRUSTED_ROOT } from './rented-servers.ts'
 export type Order = { item: string; at: number; end: number; outcome: number | string }
 
 export type StepCost = {
+  step: string
   placed: number
   /** The customer was not told that these were stored. */
   failed: Order[]
@@ -31,6 +32,7 @@ export const startOrdering = async (laptop: Laptop) => {
   const start = `setsid -f node ${program} ${DOMAIN} ${TRUSTED_ROOT} ${INTERVAL_MS} >${LOG} </dev/null 2>/dev/null`
   await laptop.host.exec(['sh', '-c', start])
   const knownLosses = new Set<string>()
+  const costs: StepCost[] = []
   let counted = 0
 
   /** The finished orders in their sequence, up to the first one that is still under way. */
@@ -57,8 +59,10 @@ export const startOrdering = async (laptop: Laptop) => {
 
   return {
     readStored,
+    /** Of the steps that have ended. */
+    costs,
     /** Waits until orders succeed, and returns what has happened since the last call. No order is left out. */
-    endStep: async (): Promise<StepCost> => {
+    endStep: async (step: string): Promise<StepCost> => {
       const all = await untilSteady(Date.now())
       const stored = (await readStored()).map(({ item }) => item)
       const items = new Set(stored)
@@ -71,7 +75,11 @@ export const startOrdering = async (laptop: Laptop) => {
       counted = all.length
       const failed = orders.filter((order) => !isConfirmed(order))
       const secondsWithoutService = (failed.length * INTERVAL_MS) / 1000
-      return { placed: orders.length, failed, lost, secondsWithoutService }
+      const cost = { step, placed: orders.length, failed, lost, secondsWithoutService }
+      costs.push(cost)
+      return cost
     },
   }
 }
+
+export type Customer = Awaited<ReturnType<typeof startOrdering>>

@@ -1,9 +1,10 @@
 // The setting of the tutorial: three servers at 203.0.113.11 to .13, with a private network and a firewall,
 // and a laptop that reaches only their public addresses. The laptop's host is also the rest of the
 // Internet: DNS, the certificate authority and the receiver of alerts. Declare `needs=pebble`.
+import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { ROOT } from '../docs.ts'
-import { PATIENCE_MS, untilEqual } from '../eventually.ts'
+import { eventually, PATIENCE_MS, untilEqual } from '../eventually.ts'
 import { IMAGE } from '../images.ts'
 import type { LabHost } from '../lab/host.ts'
 import { openLab } from '../lab/lab.ts'
@@ -19,8 +20,8 @@ export const DOMAIN = 'shop.example.com'
 /** The root of the authority's certificates, on the laptop. */
 export const TRUSTED_ROOT = '/srv/root.pem'
 
-/** The copy of the shop's backups takes over after two minutes. */
-export const FAILOVER_PATIENCE_MS = PATIENCE_MS + 120_000
+/** The pictures are copied every minute, and their copy takes over after half a minute. */
+export const FAILOVER_PATIENCE_MS = PATIENCE_MS + 90_000
 
 const SERVERS = ['h1', 'h2', 'h3']
 
@@ -84,6 +85,15 @@ export const openRentedServers = async ({ newestEngine = false, images = [] as s
         )
         await untilEqual(findPrimary, name)
       },
+      /** Waits until all servers are up, and the shop would survive the loss of any one. */
+      untilProtected: (): Promise<void> =>
+        eventually(
+          async () => {
+            assert.equal((await laptop.shell('serfnode host ls')).match(/^h\d +up /gm)?.length, 3)
+            assert.match(await laptop.shell('serfnode what-if'), /no running service would stop/)
+          },
+          { every: 2_000, within: FAILOVER_PATIENCE_MS },
+        ),
       alerts: async (): Promise<string> =>
         (await receiver.requests('/ntfy')).map(({ body }) => body).join('\n'),
       boot: async (server: LabHost): Promise<void> => {
