@@ -3,7 +3,12 @@
 import type { InferReadonly } from '../lib/described-schemas.ts'
 import { stableHash } from '../lib/hash.ts'
 import type { Advice } from '../lib/steps.ts'
-import { findProtection, findStandbyPolicy, listUsers } from '../scheduler/custody/data-unit.ts'
+import {
+  findMainService,
+  findProtection,
+  findStandbyPolicy,
+  listUsers,
+} from '../scheduler/custody/data-unit.ts'
 import { findHandover, findOpenHandover, isDoneOn } from '../scheduler/custody/handovers.ts'
 import { findBindingPolicy, listCommitments } from '../scheduler/custody/protection.ts'
 import {
@@ -41,6 +46,12 @@ const joinSteps = (...reasons: (Advice | undefined)[]): Advice['steps'] => {
   return steps.length > 0 ? steps : undefined
 }
 
+/** Messages and advice name the first one. */
+const withMainServiceFirst = (state: ClusterState, keys: readonly string[]): string[] => {
+  const main = findMainService(state, keys)
+  return keys.toSorted((a, b) => Number(b === main) - Number(a === main))
+}
+
 export const toCustodyView = (state: ClusterState): CustodyView => {
   const describe = (
     { id, volumes }: Pick<DataMove, 'id' | 'volumes'>,
@@ -49,7 +60,7 @@ export const toCustodyView = (state: ClusterState): CustodyView => {
     id,
     from,
     volumes: volumeNames(volumes),
-    services: listUsers(state, volumes),
+    services: withMainServiceFirst(state, listUsers(state, volumes)),
   })
   const toMove = (move: DataMove, from: string): MoveView => {
     const { to, phase, pass, totalBytes, sentBytes, error, steps } = move

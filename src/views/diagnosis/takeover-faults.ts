@@ -73,6 +73,20 @@ export const listTakeovers = (
   }))
 }
 
+/** For a view in which hosts are only assumed to be dead: what would become of a service's copy. */
+export const predictTakeover = (
+  placement: PlacementView,
+  serviceKey: string,
+): string | undefined => {
+  const [takeover] = listTakeovers(placement, [serviceKey], false)
+  if (!takeover || takeover.state === 'blocked') return takeover?.text
+  const copy = `the standby copy of ${joinWords(takeover.services)}`
+  const voters = placement.hosts.filter(({ left }) => !left)
+  return 2 * voters.filter(({ state }) => state !== 'gone').length > voters.length
+    ? `${copy} takes over by itself on ${nameOfHost(placement, takeover.host)}, without the writes since it was taken`
+    : `${copy} does not take over by itself: that needs more than half of the hosts`
+}
+
 /** Only the copy's host knows a time, from the plan by which it promotes. */
 const foresee = (
   standby: StandbyView,

@@ -48,7 +48,13 @@ export const commandsOn = async (t: TestContext, sim: CustodySimulation, id: str
     return {
       index: '1',
       problems: diagnoseView(view(), clock()),
-      ...toPlacementView(simulate(view(), { drained: query.get('drained') ?? undefined }), 0),
+      ...toPlacementView(
+        simulate(view(), {
+          drained: query.get('drained') ?? undefined,
+          dead: query.get('without')?.split(','),
+        }),
+        0,
+      ),
     }
   }
   const execStream = fakeBridge(async ({ method, path: url, body }) => {

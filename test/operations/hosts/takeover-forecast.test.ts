@@ -4,6 +4,7 @@ import { describe, type TestContext, test } from 'node:test'
 import { setAlertSettings } from '../../../src/policies/alerts/alert-settings.ts'
 import { createAlerter } from '../../../src/policies/alerts/alerter.ts'
 import { formatAlert, toAlertPayload } from '../../../src/policies/alerts/format-alert.ts'
+import { toCustodyView } from '../../../src/views/custody-view.ts'
 import { lose } from '../../policies/custody/promoting.ts'
 import {
   type CustodySimulation,
@@ -27,6 +28,32 @@ const linesOf = async (t: TestContext, sim: CustodySimulation, command: string, 
 
 const takeoverOn = (sim: CustodySimulation, id: string) =>
   diagnoseView(sim.host(id).view!)[0]?.takeovers?.[0]
+
+test('what-if --kill says whether a standby copy would take over', async (t) => {
+  const predict = async (sim: CustodySimulation, flags: string) =>
+    (await linesOf(t, sim, `what-if ${flags}`)).filter((line) => line.includes('copy')).join()
+  const sim = await deploy(SOON, 4)
+  assert.match(
+    await predict(sim, '--kill h1'),
+    /^the standby copy of shop\/db takes over by itself on h2/,
+  )
+  assert.match(await predict(sim, '--kill h1 --json'), /"takeover": "the standby copy/)
+  assert.match(await predict(sim, '--kill h1 --kill h2'), /not take over by itself: h2 is away/)
+  assert.match(await predict(sim, '--kill h1 --kill h4'), /not take over .*more than half/)
+  assert.equal(await predict(sim, '--kill h4'), '')
+  const byHand = await simulateCustody({ db: withStandby({}) }, { hosts: 3 })
+  assert.match(await predict(byHand, '--kill h1'), /not take over by itself: it has no failover/)
+})
+
+test('advice names the service that shares a volume with a job, whichever sorts first', async () => {
+  const db = withStandby({})
+  const sim = await simulateCustody(
+    { cron: { ...db, is_job: true, replicas: 0 }, db },
+    { hosts: 3 },
+  )
+  const [standby] = toCustodyView(sim.host('h1').view!.state).standbys
+  assert.deepEqual(standby?.services, ['shop/db', 'shop/cron'])
+})
 
 describe('a failover that is coming', () => {
   test('is the first thing that ps says, on any host, and promote comes before host rm', async (t) => {

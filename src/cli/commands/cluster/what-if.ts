@@ -1,12 +1,14 @@
 import type { HostClient } from '../../../connect/api/host-client.ts'
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { requireHost } from '../../../connect/nodes/find-host.ts'
+import { toServiceKey } from '../../../lib/replica-key.ts'
 import { formatSteps } from '../../../lib/steps.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { findMoves, printMoves } from '../../../operations/hosts/follow-moves.ts'
 import { toRiskPrefixes } from '../../../operations/hosts/report-risks.ts'
 import { formatAge } from '../../../spec/units.ts'
 import { type ClusterProblem, isCritical } from '../../../views/diagnosis/problem.ts'
+import { predictTakeover } from '../../../views/diagnosis/takeover-faults.ts'
 import { describeRisks, formatAllRisks } from '../../../views/text/describe-risks.ts'
 import { replicaHostName, replicaName } from '../../../views/text/replica-labels.ts'
 import { type CommandContext, defineCommand, jsonOption, listOption } from '../../command.ts'
@@ -77,11 +79,19 @@ export const whatIf = defineCommand<WhatIfCommandOptions>({
       replica: replicaName(replica),
       from,
       ...(replica.stuck
-        ? { stuck: replica.stuck, steps: replica.steps }
+        ? {
+            stuck: replica.stuck,
+            steps: replica.steps,
+            takeover: predictTakeover(after, toServiceKey(replica.project, replica.service)),
+          }
         : { to: replicaHostName(after, replica) }),
     }))
     if (json) context.out.line(JSON.stringify(moves, null, 2))
-    else printMoves(before, after, context)
+    else {
+      printMoves(before, after, context)
+      const takeovers = moves.flatMap((move) => ('takeover' in move && move.takeover) || [])
+      for (const line of new Set(takeovers)) context.out.line(printable(line))
+    }
     return 0
   },
 })
