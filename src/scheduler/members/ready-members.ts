@@ -3,7 +3,7 @@
 import { neededMembers } from '../../spec/service/members.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import { isDrained } from '../filters.ts'
-import { currentReport, type Slot } from '../slots.ts'
+import { currentFailure, currentReport, isStopped, type Slot } from '../slots.ts'
 import type { ClusterState } from '../state.ts'
 import { type ClusterView, isWorking } from '../view.ts'
 import { findPrimary } from './primary.ts'
@@ -55,13 +55,19 @@ export const withoutSparedMembers = (slots: readonly Slot[], view: MemberView): 
   return present.length >= neededMembers(spec) ? present : slots
 }
 
-/** Whether dependents can start. They wait for an update that is under way, which would cut their connections. */
+/**
+ * Whether dependents can start. They wait for an update that is under way, which would cut their
+ * connections. At the first start they also wait for members that join, whose copy a migration could spoil.
+ */
 export const hasEnoughMembers = (members: readonly Slot[], view: MemberView): boolean => {
-  const { spec, rollbackTarget } = members[0]?.service ?? {}
+  const { spec, rollbackTarget, converged } = members[0]?.service ?? {}
   if (!spec?.members) return false
   const serving = members.filter((slot) => isServing(slot, view))
   const isUpdating = rollbackTarget !== undefined && !isUpdateBlocked(members, view)
   const isReachable = !spec.primary || findPrimary(serving, view.liveness) !== undefined
+  const isJoining = (slot: Slot): boolean =>
+    !serving.includes(slot) && !isAbsent(slot, view) && !isStopped(slot) && !currentFailure(slot)
+  if (!converged && !rollbackTarget && members.some(isJoining)) return false
   return !isUpdating && isReachable && serving.length >= neededMembers(spec)
 }
 

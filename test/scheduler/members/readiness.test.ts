@@ -65,6 +65,27 @@ test('the dependents of members wait for a primary, and for an update that is un
   assert.equal(isMet(), false)
 })
 
+test('at the first start, dependents also wait for a member that joins, unless it fails or is away', () => {
+  const view = withMembers().host('h1').view!
+  const isMet = (converged: boolean, changes: object, liveness = view.liveness) => {
+    const [first, ...others] = view.slots.map((slot) => ({
+      ...slot,
+      service: { ...slot.service, converged },
+    }))
+    const { claim } = first!.owner!
+    const report = { ...claim.report!, isReady: false, serves: 'runs' as const, ...changes }
+    const joining = { ...first!, owner: { ...first!.owner!, claim: { ...claim, report } } }
+    return hasEnoughMembers([joining, ...others], { ...view, liveness })
+  }
+  const { service, owner } = view.slots[0]!
+  const trouble = { version: service.spec.version, reason: 'exited with code 1', lines: [] }
+  const away = new Map(view.liveness).set(owner!.host, 'down')
+  assert.deepEqual(
+    [isMet(false, {}), isMet(true, {}), isMet(false, { trouble }), isMet(false, {}, away)],
+    [false, true, true, true],
+  )
+})
+
 test('an allowed outage does not apply to the rollback of a later update', () => {
   const sim = withMembers(3, db({ members: { volumes: ['data'], allows_outage: true } }))
   sim.up('h1', { db: db(NEXT) })
