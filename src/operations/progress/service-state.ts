@@ -40,5 +40,8 @@ export const describeServiceState = (service: ServiceView): string => {
   if (service.has_primary === false && service.ready === wanted)
     return 'waits for a replica to pass the check of x-serfnode.primary'
   if (service.run !== undefined) return describeRun(service)
+  const { health } = replicas.find((replica) => replica.health?.status === 'unhealthy') ?? {}
+  if (health && !trouble)
+    return `fails its health check${health.output ? `: ${health.output}` : ''}`
   return `${trouble ? 'rolling back' : state}${wanted > 1 ? `, ${describeProgress(service)}` : ''}`
 }

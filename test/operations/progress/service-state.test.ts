@@ -30,6 +30,19 @@ test('the wait for the router is part of starting, unlike that for a dependency'
   )
 })
 
+test('a replica that is unhealthy shows the output of its check', () => {
+  const starting = (status: string) =>
+    describeServiceState({
+      state: 'starting',
+      wanted: 1,
+      replicas: [{ health: { status, output: 'error: 404' } }],
+    } as never)
+  assert.deepEqual(
+    [starting('starting'), starting('unhealthy')],
+    ['starting', 'fails its health check: error: 404'],
+  )
+})
+
 test('with an older node, an update counts the ready replicas', () => {
   assert.equal(
     describeServiceState(updating([undefined, undefined, undefined])),
