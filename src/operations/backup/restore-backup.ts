@@ -74,7 +74,7 @@ const describeConsequence = (
   { discardCurrent }: BackupRestoreRequest,
 ): string =>
   [
-    `${items.join(', ')} will be replaced by ${backup}`,
+    `these will be replaced by ${backup}: ${items.join(', ')}`,
     stopped.length > 0 && `${stopped.join(', ')} will be stopped meanwhile`,
     discardCurrent
       ? 'of the present data, only that in volumes is kept'

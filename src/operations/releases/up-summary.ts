@@ -70,7 +70,7 @@ export const adviseOfWaiting = ({ released, services }: FinishedUp): string[] =>
 
 const chooseForecast = (view: ServiceView, services: readonly ServiceView[]): string => {
   if (awaitsEndedJob(view, services))
-    return 'the hosts will not deploy NAMES until a job has run; once that is fixed, run up again'
+    return 'the hosts will not deploy NAMES until the job above has succeeded; once that is fixed, run up again'
   return lacksSomeHosts(view)
     ? 'the hosts deploy NAMES now as far as they can, and the rest once that is fixed; to go back, undo your change and run up again'
     : 'the hosts will deploy NAMES by themselves once that is fixed; to prevent it, undo your change and run up again'
