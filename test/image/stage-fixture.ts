@@ -9,7 +9,7 @@ import { ROOT } from '../../scripts/setup/paths.ts'
 
 const COPY = join(ROOT, 'image/rootfs/usr/lib/serfnode/volume/copy')
 
-const DESCRIBE = `find . -type d -printf '%p %m %U:%G %T@\\n' -o -printf '%p %y %m %U:%G %T@ %s %n %l\\n' | sort
+export const DESCRIBE = `find . -type d -printf '%p %m %U:%G %T@\\n' -o -printf '%p %y %m %U:%G %T@ %s %n %l\\n' | sort
   find . -type f -exec md5sum {} + | sort`
 
 export const openStage = async (t: TestContext) => {

@@ -18,6 +18,7 @@ import {
 import { removeUnstartedHelpers } from '../../runtime/volumes/copies/leftover-helpers.ts'
 import { openVolumeMove } from '../../runtime/volumes/copies/move-volumes.ts'
 import type { LocalVolumeEngine } from '../../runtime/volumes/copies/quiesce.ts'
+import type { SentCopies } from '../../runtime/volumes/copies/sent-copies.ts'
 import {
   claimStandbyCopy,
   findStandbyCopy,
@@ -46,10 +47,11 @@ export const createHostCustody = (context: PolicyContext): Custodian => {
     throw new VolumeCopyError('the other host does not answer', { retryable: true })
   }
 
+  const sentCopies: SentCopies = new Map()
   const driver: VolumeDriver = {
     openMove: async (move, signal) => openVolumeMove(local(), await remote(move.to), move, signal),
     sendCopy: async (request, signal) =>
-      sendStandbyCopy(local(), await remote(request.to), request, signal),
+      sendStandbyCopy({ ...local(), sentCopies }, await remote(request.to), request, signal),
     snapshot: (request, signal) => snapshotVolumes(local(), request, signal),
     copyFolder: (conversion, steps, signal) => copyFolder(local(), conversion, steps, signal),
     runAfterHook: (volumes, hook) => runAfterHook(local(), volumes, hook),

@@ -19,6 +19,7 @@ export const engine = {
   image: IMAGE,
   socket: '/var/run/docker.sock',
   pauses: createOwnPauses(),
+  sentCopies: new Map(),
 }
 
 const [MMAP, READ] = process.arch === 'arm64' ? [222, 63] : [9, 0]

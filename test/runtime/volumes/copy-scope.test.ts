@@ -24,7 +24,7 @@ const { signal } = new AbortController()
 
 /** `answer` gives the output of a step of the copy script. */
 const stockData = async (answer: (step: string, path: string) => string | undefined = () => '') => {
-  const engine = { ...createStockedEngine(), name: 'h1', image: 'serfnode' }
+  const engine = { ...createStockedEngine(), name: 'h1', image: 'serfnode', sentCopies: new Map() }
   const steps: string[] = []
   const execStream = async (
     _: string,

@@ -1,6 +1,6 @@
 // A consistent copy is first made on the volume's own host, so that no pause waits for the network.
 import { type LocalVolumeEngine, type QuiesceRequest, quiesce } from './quiesce.ts'
-import { volumePath, type Workspace } from './workspace.ts'
+import { notesPath, volumePath, type Workspace } from './workspace.ts'
 
 const MAX_CATCH_UPS = 3
 /** Another round would not leave noticeably less for the pause. */
@@ -12,7 +12,7 @@ export const shouldCatchUp = (durationsMs: readonly number[]): boolean => {
   return durationsMs.length <= MAX_CATCH_UPS && last >= SHORT_ROUND_MS && last <= 0.7 * previous
 }
 
-/** Copies the first path of each pair to the second, while it is written to. */
+/** Copies the first path of each pair to the second, while it is written to. Notes may follow the two. */
 export const stageLive = async (
   workspace: Workspace,
   pairs: readonly string[][],
@@ -25,18 +25,24 @@ export const stageLive = async (
   } while (shouldCatchUp(durationsMs))
 }
 
-/** Makes `stages` a consistent copy of the request's volumes. */
+/**
+ * Makes `stages` a consistent copy of the request's volumes. With `notes`, it notes what it finds, and
+ * relies on the notes of the copy `base`.
+ */
 export const fillStages = async (
   engine: LocalVolumeEngine,
   workspace: Workspace,
   request: QuiesceRequest,
   stages: readonly string[],
   signal: AbortSignal,
+  notes?: { base: number | undefined },
 ) => {
   const pairs = request.volumes.map((name, index) => [name, stages[index] ?? ''].map(volumePath))
   const bytes = await workspace.size(request.volumes)
   await workspace.assertRoom(stages[0] ?? '', bytes - (await workspace.size(stages)))
-  await stageLive(workspace, pairs)
+  const withNotes = (pair: string[], index: number): string[] =>
+    notes ? [...pair, notesPath(stages[index] ?? ''), `${notes.base ?? ''}`] : pair
+  await stageLive(workspace, pairs.map(withNotes))
   const restage = async (mode: string): Promise<void> => {
     await Promise.all(pairs.map((pair) => workspace.run('restage', ...pair, mode)))
   }

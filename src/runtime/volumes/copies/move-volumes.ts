@@ -18,6 +18,7 @@ import {
   VolumeCopyError,
   type VolumeEngine,
 } from './copy-volumes.ts'
+import { findPageShare, LARGE_FILE_BYTES, measureRate, sendPages } from './send-pages.ts'
 import { openWorkspace, pipeSteps, transfer, volumePath, type Workspace } from './workspace.ts'
 
 type VolumeMove = { id: string; volumes: readonly string[]; specs: readonly ServiceSpec[] }
@@ -48,6 +49,7 @@ export const openVolumeMove = async (
     await awaitImages(remote, move.specs, signal)
     // What an interrupted session has left may be old or half written, whatever its size and time.
     let comparison = ['--ignore-times']
+    let bytesPerSecond = 0
 
     const pass = async ({
       isLast,
@@ -58,19 +60,27 @@ export const openVolumeMove = async (
     }): Promise<void> => {
       const mode = isLast ? 'last' : 'live'
       let sentBytes = 0
+      const onBytes = (count: number): void => {
+        sentBytes += count
+        onProgress(sentBytes)
+      }
+      // While a file is written to, rsync would go through it again.
+      const share = isLast ? findPageShare(bytesPerSecond) : undefined
       if (isLast) await assertNoWriter(local, volumes)
       for (const name of volumes) {
         const [from, to] = [volumePath(name), volumePath(incoming(name))]
-        const option = await pipeSteps([source, 'changed', from, mode], [target, 'invalidate', to])
-        await transfer(
-          source,
-          target,
-          [mode, from, to, ...comparison, ...(option ? ['--inplace'] : [])],
-          (count) => {
-            sentBytes += count
-            onProgress(sentBytes)
-          },
-        )
+        // Hosts up to 1.9.4 ignore the size, and never report a large file.
+        const answer = await pipeSteps([
+          [source, 'changed', from, mode],
+          [target, 'invalidate', to, share ? `${LARGE_FILE_BYTES}` : ''],
+        ])
+        if (share && answer.endsWith('large'))
+          await sendPages(source, target, { from, to, share }, onBytes)
+        const args = [mode, from, to, ...comparison, ...(answer ? ['--inplace'] : [])]
+        const [start, sentBefore] = [performance.now(), sentBytes]
+        await transfer(source, target, args, onBytes)
+        const rate = measureRate(sentBytes - sentBefore, performance.now() - start)
+        bytesPerSecond = Math.max(bytesPerSecond, rate)
         await target.run('flush', to)
       }
       comparison = []

@@ -1,5 +1,6 @@
 // Takes consistent copies for an export or a standby, and sends the latter to another host.
 
+import type { DockerVolume } from '../../../drivers/docker/client.ts'
 import { inspectVolumeIfExists } from '../../../drivers/docker/inspect.ts'
 import { embedScript } from '../../../lib/embed-script.ts'
 import { isRetryable } from '../../../lib/errors.ts'
@@ -16,13 +17,9 @@ import {
 } from './copy-volumes.ts'
 import { fillStages } from './fill-stages.ts'
 import type { LocalVolumeEngine, QuiesceRequest } from './quiesce.ts'
-import {
-  type MountedVolumes,
-  openWorkspace,
-  transfer,
-  volumePath,
-  type Workspace,
-} from './workspace.ts'
+import { sendStage } from './send-stage.ts'
+import { findBase, readSeal, type SentCopies } from './sent-copies.ts'
+import { type MountedVolumes, openWorkspace, volumePath, type Workspace } from './workspace.ts'
 import { areWritersHealthy, runSuspendedChecks } from './writer-health.ts'
 
 type CopyRequest = QuiesceRequest & { id: string }
@@ -39,7 +36,7 @@ const inWorkspace = async <Result>(
   return work(workspace).finally(workspace.close)
 }
 
-/** Creates a volume of that role on `engine` for each of the local ones, and resolves to their names. */
+/** Creates a volume of that role on `engine` for each of the local ones. */
 const createCopies = (
   local: VolumeEngine,
   engine: VolumeEngine,
@@ -50,9 +47,11 @@ const createCopies = (
     volumes.map(async (name) => {
       const labels = isCopiedPath(name) ? {} : (await requirePlainVolume(local, name)).Labels
       const copy = copyName(toCopiedName(name), role, id)
-      return (await createCopyVolume(engine.docker, copy, labels)).Name
+      return createCopyVolume(engine.docker, copy, labels)
     }),
   )
+
+const toNames = (volumes: readonly DockerVolume[]): string[] => volumes.map(({ Name }) => Name)
 
 /** Leaves a consistent copy in the export volumes of the request's id. */
 export const snapshotVolumes = async (
@@ -60,7 +59,7 @@ export const snapshotVolumes = async (
   request: CopyRequest,
   signal: AbortSignal,
 ): Promise<void> => {
-  const stages = await createCopies(engine, engine, request, 'export')
+  const stages = toNames(await createCopies(engine, engine, request, 'export'))
   try {
     await inWorkspace(engine, { read: request.volumes, write: stages }, signal, (workspace) =>
       fillStages(engine, workspace, request, stages, signal),
@@ -73,21 +72,34 @@ export const snapshotVolumes = async (
 
 /** After a broken connection, the next call keeps what has arrived. */
 export const sendStandbyCopy = async (
-  local: LocalVolumeEngine,
+  local: LocalVolumeEngine & { sentCopies: SentCopies },
   remote: VolumeEngine,
   request: CopyRequest & { service?: string | undefined; isForced?: boolean | undefined },
   signal: AbortSignal,
 ) => {
-  const { volumes, method, isForced } = request
+  const { id, volumes, method, isForced } = request
+  const last = isForced ? undefined : local.sentCopies.get(id)
+  // Whatever ends this copy early, the next one reads everything.
+  local.sentCopies.delete(id)
   if (!isForced && method.consistency === 'pause') await runSuspendedChecks(local, volumes, signal)
-  const stages = await createCopies(local, local, request, 'stage')
-  const standbys = await createCopies(local, remote, request, 'standby')
-  return inWorkspace(local, { read: volumes, write: stages }, signal, (source) =>
+  const noted = await createCopies(local, local, request, 'stage')
+  const stages = toNames(noted)
+  const standbys = toNames(await createCopies(local, remote, request, 'standby'))
+  return inWorkspace(local, { read: volumes, write: stages, noted }, signal, (source) =>
     inWorkspace(remote, { write: standbys }, signal, async (target) => {
+      const startedAt = Date.now()
+      const base = last && findBase(last, await readSeal(target, standbys), startedAt)
       const previous = await prepareNextCopy(target, standbys)
       // Docker does not start if a power cut has emptied the options of a new volume.
       if (!previous) await target.run('flush', volumePath(standbys[0] ?? ''))
-      const { bytes, pauseMs, ...staged } = await fillStages(local, source, request, stages, signal)
+      const { bytes, pauseMs, ...staged } = await fillStages(
+        local,
+        source,
+        request,
+        stages,
+        signal,
+        { base: base?.takenAt },
+      )
       const takenAt = Math.max(staged.takenAt, (previous ?? 0) + 1)
       let sentBytes = 0
       try {
@@ -102,13 +114,15 @@ export const sendStandbyCopy = async (
         const arrivedBytes = await target.size(standbys.map((name) => `${name}/next`))
         await target.assertRoom(standbys[0] ?? '', bytes - arrivedBytes)
         for (const [index, stage] of stages.entries()) {
-          const [from, to] = [volumePath(stage), volumePath(standbys[index] ?? '')]
-          const options = previous
-            ? ['--checksum', `--link-dest=${to}/${previous}`]
-            : ['--ignore-times', '--inplace']
-          await transfer(source, target, ['last', from, `${to}/next`, ...options], (count) => {
-            sentBytes += count
-          })
+          const [volume = '', standby = ''] = [volumes[index], standbys[index]]
+          await sendStage(
+            source,
+            target,
+            { volume, stage, standby, takenAt, previous },
+            (count) => {
+              sentBytes += count
+            },
+          )
         }
       } catch (error) {
         // Half a copy may have filled the disk.
@@ -117,6 +131,8 @@ export const sendStandbyCopy = async (
       }
       for (const name of standbys) await target.run('commit', volumePath(name), `${takenAt}`)
       await keepOnly(target, standbys, takenAt)
+      const seal = await readSeal(target, standbys)
+      local.sentCopies.set(id, { takenAt, seal, verifiedAt: base?.verifiedAt ?? startedAt })
       return { takenAt, pauseMs, sentBytes }
     }),
   )

@@ -1,9 +1,11 @@
 // A helper container that has some volumes and no network, and runs the steps of the script `copy`.
 
+import { posix } from 'node:path'
 import { PassThrough } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
 import { MUST_EXIST } from '../../../drivers/docker/api/volumes.ts'
+import type { DockerVolume } from '../../../drivers/docker/client.ts'
 import type { HostConfig, MountSpec } from '../../../drivers/docker/container-types.ts'
 import { isPodman } from '../../../drivers/docker/engine-features.ts'
 import { describeError } from '../../../lib/errors.ts'
@@ -28,11 +30,22 @@ export type MountedVolumes = {
   read?: readonly string[]
   write?: readonly string[]
   folder?: string
+  /** Stages whose `notesPath` is mounted. */
+  noted?: readonly DockerVolume[]
 }
 
 export const FOLDER_PATH = '/folder'
 
 export const volumePath = (volume: string): string => `/volumes/${toCopiedName(volume)}`
+
+/** Beside the data of the stage, so the notes are not copied, and are deleted with it. */
+export const notesPath = (stage: string): string => `/stages/${stage}/notes`
+
+const toNotesMount = ({ Name, Mountpoint }: DockerVolume): MountSpec => ({
+  Type: 'bind',
+  Source: posix.dirname(Mountpoint),
+  Target: posix.dirname(notesPath(Name)),
+})
 
 const toPathMount = (path: string): MountSpec => ({
   Type: 'bind',
@@ -46,7 +59,7 @@ const toPathMount = (path: string): MountSpec => ({
  * With `mustExist`, a volume to read that has just been deleted does not come back empty.
  */
 export const toVolumeAccess = (
-  { read = [], write = [], folder }: MountedVolumes,
+  { read = [], write = [], folder, noted = [] }: MountedVolumes,
   { mustExist = false } = {},
 ): HostConfig => ({
   CapAdd: ['CHOWN', 'DAC_OVERRIDE', 'FOWNER', 'FSETID', 'MKNOD', 'SETFCAP', 'SYS_ADMIN'],
@@ -70,6 +83,7 @@ export const toVolumeAccess = (
     ...(folder
       ? [{ Type: 'bind', Source: folder, Target: FOLDER_PATH, ReadOnly: true } as const]
       : []),
+    ...noted.map(toNotesMount),
   ],
 })
 
@@ -143,17 +157,25 @@ export const openWorkspace = async (
 
 type Step = readonly [workspace: Workspace, ...args: string[]]
 
-/** Feeds the output of one step to another, and resolves to the output of that. */
+/** Feeds the output of each step to the next, and resolves to the output of the last. */
 export const pipeSteps = async (
-  [source, ...first]: Step,
-  [target, ...second]: Step,
+  [[source, ...first], ...others]: readonly [Step, ...Step[]],
+  onBytes: (count: number) => void = () => {},
 ): Promise<string> => {
-  const link = new PassThrough()
-  const [output] = await Promise.all([
-    text(target.stream(second, link)),
-    pipeline(source.stream(first), link),
-  ])
-  return output.trim()
+  async function* count(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+    for await (const data of chunks) {
+      onBytes(data.length)
+      yield data
+    }
+  }
+  let output = source.stream(first)
+  const links = others.map(([workspace, ...args]) => {
+    const [input, link] = [output, new PassThrough()]
+    output = workspace.stream(args, link)
+    return pipeline(count(input), link)
+  })
+  const [result] = await Promise.all([text(output), ...links])
+  return result.trim()
 }
 
 /** Runs `send` with these arguments against `receive`. `onBytes` counts both directions. */
