@@ -98,7 +98,7 @@ export const SECTIONS: readonly FigureSection[] = [
   { title: 'Alerts and autoscaling', scenarios: ['alerts', 'autoscaling'] },
   {
     title: 'Moves and standby copies',
-    scenarios: ['data', 'data-files', 'data-scattered'],
+    scenarios: ['data', 'data-files', 'data-scattered', 'data-unchanged'],
     about:
       'PostgreSQL has 1 GB of tables and indexes, and gets two rows a second in a small table. With scattered writes, `pgbench` also updates 200 random rows a second. Of the small files, up to 50 a second are replaced by new ones. Both hosts share the CPUs and the disk of one machine, and their link has no limit.',
   },

@@ -11,6 +11,7 @@ import { dashboard } from './dashboard.ts'
 import { data } from './data.ts'
 import { dataFiles } from './data-files.ts'
 import { dataScattered } from './data-scattered.ts'
+import { dataUnchanged } from './data-unchanged.ts'
 import { mariadb, postgres } from './databases.ts'
 import { deadFirstHost } from './dead-first-host.ts'
 import { deploy } from './deploy.ts'
@@ -99,6 +100,7 @@ export const SCENARIOS: readonly Scenario[] = [
   data,
   dataFiles,
   dataScattered,
+  dataUnchanged,
   backup,
   postgres,
   mariadb,

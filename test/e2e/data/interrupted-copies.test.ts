@@ -1,12 +1,15 @@
 // @test tier=proof needs=docker
 
 import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { untilEqual, untilMatch } from '../../support/eventually.ts'
+import { eventually, untilEqual, untilMatch } from '../../support/eventually.ts'
 import { IMAGE } from '../../support/images.ts'
 import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { megabytesReceived } from '../../support/lab/link-bytes.ts'
+import { labNames } from '../../support/lab/names.ts'
 import { noLab } from '../../support/lab/requirements.ts'
 import { resetPeerConnections } from '../../support/lab/reset-connections.ts'
 import { joinHosts, run, serving, up } from '../../support/lab/shop.ts'
@@ -64,8 +67,39 @@ describe('interrupted work on the volume of a service', { skip: noLab() }, () =>
     await untilNoHelpers()
   })
 
-  test('the hook after runs if the node is killed, and after a power cut', async () => {
+  test('a later standby copy compares only what has changed, and all after a power cut', async () => {
+    const COPY = `${DATA.replace('shop_data', 'shop_data.standby*')}/[0-9]*`
+    /** Changes neither size nor time. Resolves to the options with which rsync has compared by content. */
+    const copyRow = async (row: string): Promise<string> => {
+      await inData(h1, `echo ${row} >table; touch -d @5 table`)
+      const since = `${Date.now() / 1000}`
+      await run(h1, 'volume', 'copy', 'db')
+      assert.equal(await h2.exec(['sh', '-ec', `cat ${COPY}/table`]), row)
+      const window = ['--since', since, '--until', `${Date.now() / 1000}`]
+      const events = await h1.docker('events', ...window, '--format', '{{.Action}}')
+      return /--checksum.*/.exec(events)?.[0] ?? ''
+    }
     await inData(h1, 'rm big')
+    await up(h1, shop({ every: '1h' }))
+    await copyRow('one')
+    assert.match(await copyRow('two'), /--files-from/)
+    for (const [host, row] of [
+      [h1, 'six'],
+      [h2, 'ten'],
+    ] as const) {
+      await lab.kill(host.name)
+      // The lab's power cut keeps the page cache, so the test spoils the file.
+      const spoilt = host === h1 ? 'shop_data.stage*/_data' : 'shop_data.standby*/_data/[0-9]*'
+      const volumes = join(labNames(lab.id).data, host.name, 'volumes')
+      execFileSync('sh', ['-ec', `cd ${spoilt}; echo bad >table; touch -d @5 table`], {
+        cwd: volumes,
+      })
+      await lab.boot(host.name)
+      assert.match(await eventually(() => copyRow(row)), /--link-dest=\S+$/)
+    }
+  })
+
+  test('the hook after runs if the node is killed, and after a power cut', async () => {
     // `before` lasts for as long as the file `hold` exists.
     const hook = {
       service: 'db',
