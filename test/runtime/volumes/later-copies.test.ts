@@ -106,6 +106,21 @@ describe('a later standby copy', () => {
     await copy()
   })
 
+  test('trusts no file whose folder was away while rsync copied it into the stage', async (t) => {
+    const { h1, copy } = await open(t, TWINS)
+    const swap = `(cd '${h1.folder('data')}'; ${SWAP})`
+    await h1.wrap(
+      'rsync',
+      `[[ $* = *--size-only* ]] || exec "$real" "$@"
+      list=$(mktemp); cat >"$list"; ${swap}; "$real" "$@" <"$list"; ${swap}`,
+    )
+    await copy().catch(() => {
+      // Files of equal size and time may have been confused in this copy. The next must not inherit that.
+    })
+    await h1.wrap('rsync', 'exec "$real" "$@"')
+    await copy()
+  })
+
   test('repairs a stage that somebody has changed', async (t) => {
     const { h1, stage, copy } = await open(t, WITH_BIG)
     await copy()
@@ -156,6 +171,11 @@ describe('a standby copy reads everything on both hosts', () => {
     'after a copy that has ended early': async ({ h1, copy }) => {
       await h1.sh(REWRITE)
       await assert.rejects(copy({ whileLive: 'false' }))
+    },
+    'after a copy that has failed before it began to stage': async ({ h1, copy }) => {
+      h1.hooks.beforeStep = async (step) => assert.fail(step)
+      await assert.rejects(copy(), { retryable: true })
+      h1.hooks.beforeStep = async () => {}
     },
     'after a copy that was sent, but not committed': async ({ h1, h2, copy }) => {
       await h1.sh(REWRITE)

@@ -85,6 +85,7 @@ describe('the last pass leaves a large file to rsync', () => {
   test('if its name leads through a link on the new host', async (t) => {
     const { h1, finish } = await open(t, { script: `${LARGE}; ln -s a b` })
     await h1.sh(`rm b; cp -a a b; echo new | dd of="$(echo b/big*)" conv=notrunc`)
+    await h1.sh('touch -r a/big* b/big*')
     assert.ok((await finish()).byRsync > 40e6)
   })
 })
