@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { describe, type TestContext, test } from 'node:test'
 import { UNPACK } from '../../src/operations/volumes/archives/volume-tar.ts'
 import { INSTALL, RENAME } from '../../src/runtime/volumes/copies/copy-volumes.ts'
+import { REMOVE_LINKED_FILES } from '../../src/runtime/volumes/copies/send-stage.ts'
 import { REMOVE_SHARED_FILES } from '../../src/runtime/volumes/copies/standby-copies.ts'
 import { COPY_SCRIPT } from '../../src/runtime/volumes/copies/workspace.ts'
 import { addNeighbours, noSandbox, openSandbox } from '../support/sandbox.ts'
@@ -54,6 +55,15 @@ describe('in a standby volume', { skip }, () => {
     await sh('mkdir /v/db/next/empty; echo arrived >/v/db/next/own; ln /outside/data /outside/twin')
     const remove = () => sh(REMOVE_SHARED_FILES, '/v/gone/next', '/v/db/next')
     assert.deepEqual(await changesOf(remove), ['-/v/db/next/rows'])
+  })
+
+  test('files that are linked by mistake are removed only from the unfinished copy', async (t) => {
+    const { sh, changesOf } = await open(t)
+    await sh(
+      'cd /v/db; echo one >1000/a; for name in 1000/b next/a next/b; do ln 1000/a $name; done',
+    )
+    const remove = () => sh(REMOVE_LINKED_FILES, '/v/db/next')
+    assert.deepEqual(await changesOf(remove), ['-/v/db/next/a', '-/v/db/next/b'])
   })
 })
 

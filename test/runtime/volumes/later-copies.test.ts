@@ -44,7 +44,7 @@ const open = async (t: TestContext, script: string, commit?: string) => {
 
 describe('a later standby copy', () => {
   test('reads no file that is unchanged, and finds a change that keeps size and time', async (t) => {
-    const { h1, copy } = await open(t, WITH_BIG)
+    const { h1, copy } = await open(t, `${WITH_BIG}; ln old/big old/twin`)
     await copy()
     assert.deepEqual(await copy(), [])
     await h1.sh(`${REWRITE}; mkdir new; touch new/f`)

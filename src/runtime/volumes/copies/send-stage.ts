@@ -12,7 +12,7 @@ type StageTransfer = {
 }
 
 const COUNT_INODES = embedScript('./count-inodes.sh', import.meta.url)
-const REMOVE_LINKED_FILES = embedScript('./remove-linked-files.sh', import.meta.url)
+export const REMOVE_LINKED_FILES = embedScript('./remove-linked-files.sh', import.meta.url)
 
 export const sendStage = async (
   source: Workspace,

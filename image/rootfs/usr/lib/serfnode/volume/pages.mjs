@@ -4,7 +4,7 @@
 // searches for data that has moved. A file that is updated gets the source's time, so rsync skips it.
 // A stream is a series of headers, each with the bytes that it announces. The header `null` ends it.
 import { execFileSync, spawnSync } from 'node:child_process'
-import { createHash } from 'node:crypto'
+import * as crypto from 'node:crypto'
 import * as fs from 'node:fs'
 
 const PAGE = 8192
@@ -58,7 +58,8 @@ const readPages = (file, first, count) => {
   return Array.from({ length: count }, (_, at) => pagesRead.subarray(at * PAGE, (at + 1) * PAGE))
 }
 
-const digest = (page) => createHash('sha256').update(page).digest().subarray(0, DIGEST)
+/** As a string, because a buffer for each page would double the time. */
+const digest = (page) => crypto.hash('sha256', page, 'latin1').slice(0, DIGEST)
 const countPages = (size) => Math.ceil(Number(size) / PAGE)
 
 /** Divides the pages from `start` to `end` into reads. */
@@ -75,7 +76,14 @@ const hash = () => {
     const pages = countPages(fs.fstatSync(file).size)
     sendHeader({ name, pages })
     for (const batch of batches(0, pages))
-      send(Buffer.concat(readPages(file, ...batch).map(digest)))
+      send(
+        Buffer.from(
+          readPages(file, ...batch)
+            .map(digest)
+            .join(''),
+          'latin1',
+        ),
+      )
     fs.closeSync(file)
   }
   sendHeader(null)
@@ -90,8 +98,8 @@ const findChangedPages = (file, oldPages, newPages, limit) => {
       if (first + at < newPages && !isSame(page, at)) changed.push(first + at)
   }
   for (const batch of batches(0, oldPages)) {
-    const old = receive(batch[1] * DIGEST)
-    check(batch, (page, at) => digest(page).equals(old.subarray(at * DIGEST, (at + 1) * DIGEST)))
+    const old = receive(batch[1] * DIGEST).toString('latin1')
+    check(batch, (page, at) => old.startsWith(digest(page), at * DIGEST))
   }
   // What a file gains is a hole at first.
   for (const batch of batches(oldPages, newPages)) check(batch, (page) => page.equals(ZEROS))
