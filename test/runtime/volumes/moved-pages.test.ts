@@ -61,6 +61,13 @@ describe('the last pass over a fast link sends only the changed pages of a large
   })
 })
 
+test('the last pass compresses both pages and what rsync sends', async (t) => {
+  const { h1, finish } = await open(t)
+  await h1.sh('yes | head -c 6M | tee log | dd of="$(echo a/big*)" bs=64k conv=notrunc')
+  const { byPages, byRsync } = await finish()
+  assert.ok(byPages > 0 && byPages + byRsync < 1e6, `${byPages}, ${byRsync}`)
+})
+
 describe('the last pass leaves a large file to rsync', () => {
   test('if its data has moved', async (t) => {
     const { h1, finish } = await open(t)

@@ -25,6 +25,8 @@ type VolumeMove = { id: string; volumes: readonly string[]; specs: readonly Serv
 
 const IMAGE_TIMEOUT_MS = 900_000
 const IMAGE_POLL_MS = 1_000
+/** Only for the last pass, because the others also measure the link. */
+const COMPRESSION = ['--compress', '--compress-level=1']
 
 export const openVolumeMove = async (
   local: VolumeEngine,
@@ -77,6 +79,7 @@ export const openVolumeMove = async (
         if (share && answer.endsWith('large'))
           await sendPages(source, target, { from, to, share }, onBytes)
         const args = [mode, from, to, ...comparison, ...(answer ? ['--inplace'] : [])]
+        if (isLast) args.push(...COMPRESSION)
         const [start, sentBefore] = [performance.now(), sentBytes]
         await transfer(source, target, args, onBytes)
         const rate = measureRate(sentBytes - sentBefore, performance.now() - start)

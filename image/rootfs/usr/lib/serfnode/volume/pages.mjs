@@ -2,16 +2,19 @@
 //   hash FOLDER <NAMES | compare FOLDER SHARE | write FOLDER
 // The new host runs the first and the last. Both hosts read at the same time, and unlike rsync neither
 // searches for data that has moved. A file that is updated gets the source's time, so rsync skips it.
-// A stream is a series of headers, each with the bytes that it announces. The header `null` ends it.
+// A stream has a header for each file, followed by its digests or pages. The header `null` ends it.
 import { execFileSync, spawnSync } from 'node:child_process'
 import * as crypto from 'node:crypto'
 import * as fs from 'node:fs'
+import * as zlib from 'node:zlib'
 
 const PAGE = 8192
 const DIGEST = 16
 const PAGES_PER_READ = 512
 const ZEROS = Buffer.alloc(PAGE)
 const HOLE = ZEROS.subarray(0, 4096)
+/** Faster than the link, even for data that does not shrink. */
+const COMPRESSION = { params: { [zlib.constants.BROTLI_PARAM_QUALITY]: 0 } }
 
 /** Its exit is silent, since the reason lies with another step or the connection. */
 class CutOff extends Error {}
@@ -29,14 +32,17 @@ const receive = (length) => {
   return data
 }
 
-const sendHeader = (header) => {
-  const [json, length] = [Buffer.from(JSON.stringify(header)), Buffer.alloc(4)]
-  length.writeUInt32BE(json.length)
-  send(Buffer.concat([length, json]))
+const sendFrame = (data) => {
+  const [packed, length] = [zlib.brotliCompressSync(data, COMPRESSION), Buffer.alloc(4)]
+  length.writeUInt32BE(packed.length)
+  send(Buffer.concat([length, packed]))
 }
 
+const receiveFrame = () => zlib.brotliDecompressSync(receive(receive(4).readUInt32BE()))
+const sendHeader = (header) => sendFrame(JSON.stringify(header))
+
 function* receiveHeaders() {
-  const next = () => JSON.parse(receive(receive(4).readUInt32BE()).toString())
+  const next = () => JSON.parse(receiveFrame().toString())
   for (let header = next(); header; header = next()) yield header
 }
 
@@ -117,7 +123,9 @@ const compare = (share) => {
     if (changed) {
       const time = `@${mtimeNs / 10n ** 9n}.${`${mtimeNs % 10n ** 9n}`.padStart(9, '0')}`
       sendHeader({ name, size: Number(size), changed, time: mtimeNs < 0n ? '@0' : time })
-      for (const index of changed) send(readPages(file, index, 1)[0])
+      const copyPage = (index) => Buffer.from(readPages(file, index, 1)[0])
+      for (const [first, count] of batches(0, changed.length))
+        sendFrame(Buffer.concat(changed.slice(first, first + count).map(copyPage)))
     }
     fs.closeSync(file)
   }
@@ -129,8 +137,11 @@ const write = () => {
     const file = openFile(name, 'r+')
     if (file === undefined) throw new Error(`${name} is gone from the copy`)
     let hasZeros = false
+    let frame = Buffer.alloc(0)
     for (const index of changed) {
-      const page = receive(PAGE)
+      if (frame.length === 0) frame = receiveFrame()
+      const page = frame.subarray(0, PAGE)
+      frame = frame.subarray(PAGE)
       hasZeros ||= [0, HOLE.length].some((at) => page.subarray(at, at + HOLE.length).equals(HOLE))
       for (let at = 0; at < PAGE; ) at += fs.writeSync(file, page, at, PAGE - at, index * PAGE + at)
     }
