@@ -83,7 +83,7 @@ const measureCrowd = async (context: ScenarioContext, builds: Builds): Promise<F
 const measureDeploys = (context: ScenarioContext, builds: Builds): Promise<Figure[]> => {
   const { signal } = context
   const web = (revision: number) => ({
-    web: { ...serving('ok'), ports: ['8080:80'], environment: { REVISION: `${revision}` } },
+    web: { ...serving(`revision ${revision}`), ports: ['8080:80'] },
   })
   const images = [IMAGE, builds[1].image]
   return withLab(
