@@ -12,7 +12,8 @@ type WakeOnDockerEventOptions = {
    */
   event: 'start' | 'die' | 'storage' | 'network'
   label?: string
-  wake: { now(): void }
+  /** It is told the id of the event's container, volume, image or network. */
+  wake: { now(id?: string): void }
   log: Logger
   signal: AbortSignal
 }
@@ -32,9 +33,9 @@ export const wakeOnDockerEvent = async (options: WakeOnDockerEventOptions): Prom
       : { type: ['container'], label: [label], event: [event] }
   for (let failures = 0; !signal.aborted; failures++) {
     try {
-      for await (const _ of docker.events({ filters, signal })) {
+      for await (const { Actor } of docker.events({ filters, signal })) {
         failures = 0
-        wake.now()
+        wake.now(Actor?.ID)
       }
     } catch (error) {
       log.debug(

@@ -67,14 +67,7 @@ export const openHostNetwork = async (context: HostContext) => {
     onChange,
     signal,
   })
-  const silentPeers = createSilentPeerWatch({
-    ping: tunnel.ping,
-    onChange: () => {
-      if (silentPeers.silent().length > 0) nameServers.readAhead()
-      onChange()
-    },
-    signal,
-  })
+  const silentPeers = createSilentPeerWatch({ ping: tunnel.ping, onChange, signal })
   const followSuspicions = async (): Promise<void> => {
     for await (const member of context.node.suspicions(signal)) silentPeers.onSuspicion(member)
   }

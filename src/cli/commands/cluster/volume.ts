@@ -36,7 +36,10 @@ export const volumeCopy = defineCommand<ProjectOptions & { service: string; forc
     'Copies all volumes of the service. Returns when the other host has everything that was written before the command. See docs/data/standby.md.',
   arguments: [argument('<service>', 'SERVICE or PROJECT/SERVICE')],
   options: [
-    option('--force', 'also if the service is not ready, or its data looks wiped'),
+    option(
+      '--force',
+      'read all files, and copy even if the service is not ready or its data looks wiped',
+    ),
     ...projectOptions(),
   ],
   examples: [['serfnode volume copy db', 'after a large import']],
