@@ -45,9 +45,9 @@ export const describeRisks = (risks: readonly Risk[], maxNames = Infinity): Risk
   const link = services.every((key) => sources.includes(key))
     ? ''
     : ` (in ${list(sources)}; a shared volume or namespace ties them together)`
-  // A command takes one service or path, so each risk needs its own.
+  // A command takes one service or path, so each risk needs its own. Of too many, one is the example.
   const commands = action ? listUnique(risks, (risk) => fillCommand(action.command, risk)) : []
-  const [command, ...others] = commands.slice(0, maxNames)
+  const [command, ...others] = commands.length > maxNames ? commands.slice(0, 1) : commands
   return {
     title: `${list(services)} ${services.length > 1 ? 'need' : 'needs'} ${list(listUnique(risks, ({ host }) => host))}`,
     reason: reason.replace('SUBJECT', () => list(subjects)) + link,
