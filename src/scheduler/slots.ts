@@ -23,7 +23,7 @@ import {
 } from './groups/namespace-groups.ts'
 import { isDegraded } from './health/host-health.ts'
 import { checkHostFailure, isRejected } from './health/rejections.ts'
-import { recallReport } from './jobs/run-reports.ts'
+import { recallReport, withoutEarlierRun } from './jobs/run-reports.ts'
 import {
   explainStalledRun,
   findRunStatus,
@@ -152,12 +152,6 @@ const findClaimants = (
     // A tentative claim counts only when the host that it replaces is down.
     .filter(({ claim }) => claim.replaces === undefined || isDown(liveness.get(claim.replaces)))
     .map((claimant) => (isJob(service.spec) ? withoutEarlierRun(claimant, service) : claimant))
-
-/** The report of a host that has not seen the current run says nothing about it. */
-const withoutEarlierRun = (claimant: Claimant, { run }: ServiceRecord): Claimant => {
-  const { report, ...claim } = claimant.claim
-  return run && report?.run === run.id ? claimant : { ...claimant, claim }
-}
 
 /** A job has the replicas that `up` has bound. They never move, and `scale` adds none. */
 const buildJobSlots = (

@@ -3,6 +3,7 @@
 import { replicaService } from '../../lib/replica-key.ts'
 import type { ReplicaReport } from '../../runtime/replicas/replica-report.ts'
 import type { TaskStatus } from '../../spec/task/status.ts'
+import type { Claimant } from '../claim-precedence.ts'
 import type { ClusterState, RunRecord, ServiceRecord } from '../state.ts'
 import { findRunRecord } from './run-status.ts'
 
@@ -72,4 +73,10 @@ const toOutcomeReport = (
     },
     ...(!isReady && { trouble: { version, reason, code, lines } }),
   }
+}
+
+/** The report of a host that has not seen the current run says nothing about it. */
+export const withoutEarlierRun = (claimant: Claimant, { run }: ServiceRecord): Claimant => {
+  const { report, ...claim } = claimant.claim
+  return run && report?.run === run.id ? claimant : { ...claimant, claim }
 }
