@@ -24,9 +24,9 @@ test('a summary has a command once that helps several services', () => {
   assert.match(summarize('drained', ['db', 'web'], 'h2'), /with: serfnode host undrain h2\n/)
 })
 
-test('a summary of many services has three commands, and points to the whole list', () => {
+test('a summary of many services has one command as the example, and points to the whole list', () => {
   const summary = summarize('no-copy', ['a', 'b', 'c', 'd', 'e'])
-  assert.equal(summary.match(/volume copy/g)?.length, 3)
+  assert.equal(summary.match(/volume copy/g)?.length, 1)
   assert.match(summary, /for the whole list: serfnode what-if$/)
 })
 
