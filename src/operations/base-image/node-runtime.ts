@@ -1,7 +1,7 @@
 import { type ExecFileException, type ExecFileOptions, execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { mkdir, readFile, rename, rm } from 'node:fs/promises'
+import { mkdir, mkdtemp, readFile, rename, rm } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import { CommandError } from '../../lib/command-error.ts'
@@ -69,26 +69,56 @@ const withAbsolutePaths = (env: NodeJS.ProcessEnv): NodeJS.ProcessEnv =>
     ]),
   )
 
+type DownloadControl = { note: (text: string) => void; signal: AbortSignal }
+
 /**
  * Downloads the official Node.js binary with the local npm, which has the user's registry and proxy
  * settings, but none of a project. An earlier download in `folder` is reused.
  */
 export const fetchNodeRuntime = async (
   { root, folder, arch }: { root: string; folder: string; arch: Arch },
-  { note, signal }: { note: (text: string) => void; signal: AbortSignal },
+  control: DownloadControl,
 ): Promise<NodeRuntimeFiles> => {
   const { version, integrity } = await readNodePin(root)
   const installDir = join(folder, `node-${version}-${arch}`)
   const files = { binary: join(installDir, 'bin/node'), license: join(installDir, 'LICENSE') }
-  if (Object.values(files).every(existsSync)) return files
+  const isInstalled = (): boolean => Object.values(files).every(existsSync)
+  if (isInstalled()) return files
 
   await mkdir(folder, { recursive: true })
+  // Two commands may download at once, so each has a folder of its own.
+  const stagingDir = await mkdtemp(`${installDir}.new-`)
+  try {
+    await download({ folder, stagingDir, arch, version, integrity: integrity[arch] }, control)
+    if (existsSync(installDir) && !isInstalled()) await rm(installDir, { recursive: true })
+    await rename(join(stagingDir, 'package'), installDir).catch((error: unknown) => {
+      if (!isInstalled()) throw error
+    })
+  } finally {
+    await rm(stagingDir, { recursive: true, force: true })
+  }
+  return files
+}
+
+type Download = {
+  folder: string
+  stagingDir: string
+  arch: Arch
+  version: string
+  integrity: string
+}
+
+/** Leaves the binary and its licence in the folder `package` of `stagingDir`. */
+const download = async (
+  { folder, stagingDir, arch, version, integrity }: Download,
+  { note, signal }: DownloadControl,
+): Promise<void> => {
   const name = `node-linux-${arch}`
-  const archive = join(folder, `${name}-${version}.tgz`)
+  const archive = join(stagingDir, `${name}-${version}.tgz`)
   note(`npm pack ${name}@${version} (50 MB)`)
   // Without `--global`, npm obeys the package.json and .npmrc of any project above `folder`.
   const args = ['pack', `${name}@${version}`, '--global', '--dry-run=false', '--loglevel=error']
-  await run('npm', [...args, '--pack-destination', resolve(folder)], {
+  await run('npm', [...args, '--pack-destination', resolve(stagingDir)], {
     // Corepack and version managers choose the npm by the current folder.
     cwd: folder,
     env: withAbsolutePaths(process.env),
@@ -97,8 +127,7 @@ export const fetchNodeRuntime = async (
     timeout: DOWNLOAD_TIMEOUT_MS,
     signal,
   })
-  if (!hasIntegrity(await readFile(archive), integrity[arch])) {
-    await rm(archive)
+  if (!hasIntegrity(await readFile(archive), integrity)) {
     throw new CommandError(
       'failed',
       `fetch ${name}@${version}: the package does not match the pinned hash`,
@@ -108,18 +137,11 @@ export const fetchNodeRuntime = async (
     )
   }
   note('unpacking Node.js')
-  const stagingDir = `${installDir}.new`
-  await rm(stagingDir, { recursive: true, force: true })
-  await mkdir(stagingDir)
-  const extractArgs = ['--strip-components=1', 'package/bin/node', 'package/LICENSE']
+  const extractArgs = ['package/bin/node', 'package/LICENSE']
   await run('tar', ['-xzf', archive, '-C', stagingDir, ...extractArgs], {
     purpose: 'unpack Node.js',
     hint: `check that ${dirname(folder)} has room for 200 MB`,
     timeout: UNPACK_TIMEOUT_MS,
     signal,
   })
-  await rm(installDir, { recursive: true, force: true })
-  await rename(stagingDir, installDir)
-  await rm(archive)
-  return files
 }
