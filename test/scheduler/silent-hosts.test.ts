@@ -2,6 +2,8 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { toPingedPeers } from '../../src/scheduler/addresses/router-peers.ts'
 import { isDown } from '../../src/scheduler/liveness.ts'
+import type { Slot } from '../../src/scheduler/slots.ts'
+import { withSuccessors } from '../../src/scheduler/successors.ts'
 import type { ServiceSpec } from '../../src/spec/service/service-spec.ts'
 import { toPlacementView } from '../../src/views/placement-view.ts'
 import { placed } from '../runtime/replicas/fixtures.ts'
@@ -96,7 +98,7 @@ describe('a host whose router answers no other', () => {
     assert.equal(sim.where('web').length, 1)
   })
 
-  test('has no container made for a replica that must not overlap, or is being updated', () => {
+  test('has no container made for a replica that must not overlap, or is not ready', () => {
     const unprepared = {
       'stop-first': service({ in_place: true }),
       singleton: service({ placement: placed({ is_once: true }).placement }),
@@ -111,6 +113,26 @@ describe('a host whose router answers no other', () => {
       sim.run(3_000)
       assert.equal(containersOn(sim, others), 0, name)
     }
+  })
+
+  test('has a successor only for its own plain replicas, and only if another host fits', () => {
+    const { sim, owner, others } = deploy()
+    const view = sim.host(owner).view!
+    const slot = view.slots[0]!
+    const hasSuccessor = (changes: Partial<Slot>, silent = [owner], liveness = view.liveness) =>
+      withSuccessors([{ ...slot, ...changes }], silent, { ...view, liveness })[0]?.successor !==
+      undefined
+    assert.equal(hasSuccessor({}), true)
+    const refused = {
+      updating: hasSuccessor({ service: { ...slot.service, rollbackTarget: slot.service.spec } }),
+      group: hasSuccessor({ group: [] as never }),
+      global: hasSuccessor({ globalHost: owner }),
+      unowned: hasSuccessor({ owner: undefined }),
+      'no host left': hasSuccessor({}, [owner, ...others]),
+      'down already': hasSuccessor({}, [owner], new Map(view.liveness).set(owner, 'down')),
+      "another host's": hasSuccessor({ owner: { ...slot.owner!, host: others[0]! } }),
+    }
+    for (const [name, result] of Object.entries(refused)) assert.equal(result, false, name)
   })
 
   test("is pinged at once by a host that reads another's report", () => {

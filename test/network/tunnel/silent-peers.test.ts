@@ -47,6 +47,15 @@ describe('the watch of suspected hosts', () => {
     assert.deepEqual(reports, ['dead', ''])
   })
 
+  test('pings a host once at a time, however often it is suspected', (t) => {
+    const ping = t.mock.fn(async () => 'answered' as const)
+    const watch = createSilentPeerWatch({ ping, onChange: () => {}, signal: t.signal })
+    watch.update([peer('h2')])
+    watch.onSuspicion('h2.1')
+    watch.onSuspicion('h2.1')
+    assert.equal(ping.mock.callCount(), 1)
+  })
+
   test("follows another host's report once, and then gives up", async (t) => {
     const { watch, pinged, reports } = setUp(t, 50)
     const reported = [peer('dead', { isReported: true })]
