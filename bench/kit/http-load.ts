@@ -1,9 +1,10 @@
 import { join } from 'node:path'
-import { docker, TEST_LABEL, tryDocker } from '../../test/support/docker.ts'
+import { docker } from '../../test/support/docker.ts'
 import { IMAGE } from '../../test/support/images.ts'
 import type { LoadResult } from '../http-load/main.ts'
 import { bundleProgram } from './fake-serf.ts'
 import { nodeFile, startNodes } from './nodes.ts'
+import { runAsChild } from './run-as-child.ts'
 import type { ScenarioContext } from './scenario.ts'
 
 /** Seconds between catalog changes during the load. */
@@ -14,33 +15,18 @@ type HttpLoad = { rate: number; seconds: number; watchers: number }
 
 /** Runs the load in a container that shares the node's network, as a child does. */
 const startLoad = async (
-  { cluster }: ScenarioContext,
+  context: ScenarioContext,
   load: HttpLoad & { program: string; node: string },
 ): Promise<LoadResult> => {
   const { program, node, rate, seconds, watchers } = load
-  const { code, stdout, stderr } = await tryDocker(
-    [
-      'run',
-      '--rm',
-      '--network',
-      `container:${node}`,
-      '--label',
-      'io.serfnode.helper=bench',
-      '--label',
-      `${TEST_LABEL}=${cluster.cluster}`,
-      '-v',
-      `${program}:/load:ro`,
-      '--entrypoint',
-      '/usr/local/bin/node',
-      IMAGE,
-      '/load',
-      'load',
-      ...[rate, seconds, watchers].map(String),
-    ],
-    300_000,
-  )
-  if (code !== 0) throw new Error(`load: exit ${code}: ${stderr}`)
-  const result: LoadResult = JSON.parse(stdout)
+  const args = ['load', ...[rate, seconds, watchers].map(String)]
+  const result = await runAsChild<LoadResult>(context, {
+    name: 'load',
+    program,
+    args,
+    node,
+    timeoutMs: 300_000,
+  })
   if (result.bad > 0) throw new Error(`load: ${result.bad} requests were not answered with 200`)
   return result
 }

@@ -1,10 +1,9 @@
 import { join } from 'node:path'
 import { containerAddress } from '../../test/support/cluster.ts'
-import { TEST_LABEL, tryDocker } from '../../test/support/docker.ts'
-import { IMAGE } from '../../test/support/images.ts'
 import type { ReaderResult } from '../hosts-reader/main.ts'
 import { bundleProgram, startFakeNode } from '../kit/fake-serf.ts'
 import { lookupAddress } from '../kit/hosts-file.ts'
+import { runAsChild } from '../kit/run-as-child.ts'
 import type { Scenario, ScenarioContext } from '../kit/scenario.ts'
 import { until } from '../kit/until.ts'
 import type { Figure } from '../report/figure.ts'
@@ -29,34 +28,13 @@ type ReaderOptions = {
 
 /** Runs a reader in a container that shares the node's hosts file, as a child does. */
 const startReader = async (
-  { cluster }: ScenarioContext,
+  context: ScenarioContext,
   { program, node, chunk, ...minimum }: ReaderOptions,
 ): Promise<ReaderResult> => {
   const limits = [minimum.reads, minimum.changes, chunk].map(String)
   const self = [ROLE, await containerAddress(node)]
-  const { code, stdout, stderr } = await tryDocker(
-    [
-      'run',
-      '--rm',
-      '--network',
-      `container:${node}`,
-      '--label',
-      'io.serfnode.helper=bench',
-      '--label',
-      `${TEST_LABEL}=${cluster.cluster}`,
-      '-v',
-      `${program}:/reader:ro`,
-      '--entrypoint',
-      '/usr/local/bin/node',
-      IMAGE,
-      '/reader',
-      ...limits,
-      ...self,
-    ],
-    600_000,
-  )
-  if (code !== 0) throw new Error(`reader: exit ${code}: ${stderr}`)
-  return JSON.parse(stdout)
+  const args = [...limits, ...self]
+  return runAsChild(context, { name: 'reader', program, args, node, timeoutMs: 600_000 })
 }
 
 const rejectOnAbort = (signal: AbortSignal): Promise<never> =>
