@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
@@ -27,11 +27,13 @@ test('several commands can download Node.js at once, also over a damaged copy', 
   process.env['PATH'] = `${root}:${PATH}`
 
   const folder = join(root, 'cache')
+  const neighbour = join(folder, 'node-24.0.0-arm64')
+  mkdirSync(neighbour, { recursive: true })
   const control = { note: () => {}, signal: t.signal }
   const download = () => fetchNodeRuntime({ root, folder, arch: 'x64' }, control)
   for (const { binary } of await Promise.all([download(), download(), download()]))
     assert.equal(readFileSync(binary, 'utf8'), 'node\n')
   rmSync(join(folder, 'node-24.0.0-x64/bin'), { recursive: true })
   assert.equal(readFileSync((await download()).binary, 'utf8'), 'node\n')
-  assert.deepEqual(readdirSync(folder), ['node-24.0.0-x64'])
+  assert.deepEqual(readdirSync(folder), ['node-24.0.0-arm64', 'node-24.0.0-x64'])
 })
