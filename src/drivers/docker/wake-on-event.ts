@@ -12,7 +12,7 @@ type WakeOnDockerEventOptions = {
    */
   event: 'start' | 'die' | 'storage' | 'network'
   label?: string
-  /** It is told the id of the event's container, volume, image or network. */
+  /** `id` is that of the event's container, volume, image or network. */
   wake: { now(id?: string): void }
   log: Logger
   signal: AbortSignal

@@ -74,7 +74,7 @@ services:
     rules: 'placement.md',
   },
   alerts: {
-    purpose: 'say who is told of problems',
+    purpose: 'send alerts about problems',
     meaning:
       "The receivers that the hosts tell when something is wrong, and when it is over. They hear of this project's services and of all hosts.",
     example: `
