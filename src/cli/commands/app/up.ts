@@ -1,7 +1,5 @@
 import { resolveEngineAddress } from '../../../connect/engine/connect.ts'
 import { requireProject } from '../../../operations/project/find-project.ts'
-import { publishedAddresses } from '../../../operations/project/outcome.ts'
-import { listUrlLines } from '../../../operations/up/execute/confirm-urls.ts'
 import type { UpOptions } from '../../../operations/up/options.ts'
 import type { CheckedUrl } from '../../../operations/up/routes/check-urls.ts'
 import { upProject } from '../../../operations/up/up-project.ts'
@@ -9,6 +7,7 @@ import type { ServiceView } from '../../../views/service-view.ts'
 import { argument, defineCommand, jsonOption, option } from '../../command.ts'
 import { projectOptions } from '../../options/project.ts'
 import { upOptions } from '../../options/up.ts'
+import { listAddressLines } from '../../output/project-addresses.ts'
 
 type UpCommandOptions = UpOptions & { json?: boolean }
 
@@ -69,10 +68,7 @@ export const up = defineCommand<UpCommandOptions>({
       else {
         const address = await resolveEngineAddress(context)
         const machine = 'host' in address ? address.host : 'localhost'
-        for (const line of listUrlLines(urls)) out.line(line)
-        for (const service of requested)
-          for (const url of publishedAddresses(service, machine))
-            out.line(`${service.name}  ${url}`)
+        for (const line of listAddressLines(requested, urls, machine)) out.line(line)
         if (urls.length === 0 && requested.every(({ open_at }) => open_at.length === 0))
           out.line(`${project.name} is running`)
       }
