@@ -43,10 +43,11 @@ describe('a dead server is replaced, and then all are uninstalled', { skip: noLa
     assert.equal(code, expected, `serfnode ${line}: ${stderr}`)
     return stdout + stderr
   }
+  /** The engine runs nothing in a container that is paused for a standby copy. */
   const inDb = async (script: string): Promise<string> => {
     for (const host of [h1, h2, h3])
       if (await host.docker('ps', '-qf', 'name=^/shop-db-1'))
-        return host.docker('exec', 'shop-db-1', 'sh', '-ec', script)
+        return eventually(() => host.docker('exec', 'shop-db-1', 'sh', '-ec', script))
     assert.fail('the database runs nowhere')
   }
   /** The host is as it was before, except for the volumes that the command lists. */
