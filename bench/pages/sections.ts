@@ -28,7 +28,7 @@ export const SECTIONS: readonly FigureSection[] = [
     about:
       'A partition counts as healed when every node lists all others again. [Failures](../docs/reference/failures.md) explains how nodes detect both.',
   },
-  { title: 'Packet loss and address changes', scenarios: ['loss', 'address'] },
+  { title: 'Packet loss and address changes', scenarios: ['loss', 'false-failovers', 'address'] },
   {
     title: 'Large clusters',
     scenarios: ['many', 'crowd'],

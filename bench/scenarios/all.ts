@@ -17,6 +17,7 @@ import { deadFirstHost } from './dead-first-host.ts'
 import { deploy } from './deploy.ts'
 import { dns } from './dns.ts'
 import { events } from './events.ts'
+import { falseFailovers } from './false-failovers.ts'
 import { faults } from './faults.ts'
 import { growth } from './growth.ts'
 import { health } from './health.ts'
@@ -114,5 +115,6 @@ export const SCENARIOS: readonly Scenario[] = [
   relay,
   roleFailover,
   loss,
+  falseFailovers,
   deploy,
 ]

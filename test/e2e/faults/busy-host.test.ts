@@ -12,7 +12,7 @@ import { hangEngine, prepareCrash } from '../../support/lab/engine-faults.ts'
 import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { labNames } from '../../support/lab/names.ts'
-import { confineToOneCore } from '../../support/lab/one-core.ts'
+import { confineToOneCore, HOG } from '../../support/lab/one-core.ts'
 import { noLab } from '../../support/lab/requirements.ts'
 import { joinHosts, replicasOn, serving, untilSettled, up } from '../../support/lab/shop.ts'
 
@@ -22,12 +22,6 @@ const ON_H2 = { deploy: { placement: { constraints: ['node.hostname == h2'] } } 
 const CAP_SYS_RESOURCE = 24n
 const capabilities = /^CapBnd:\s+(\w+)/m.exec(readFileSync('/proc/self/status', 'utf8'))?.[1]
 const mayLowerScores = ((BigInt(`0x${capabilities}`) >> CAP_SYS_RESOURCE) & 1n) === 1n
-
-/** Twelve busy processes with the weight of four containers. They end by themselves. */
-const HOG = [
-  ...['--name', 'hog', '--cpu-shares', '4096', '--network', 'none', '--no-healthcheck'],
-  ...['--entrypoint', 'perl', IMAGE, '-e', 'for (1 .. 11) { fork or last } alarm 400; 1 while 1'],
-]
 
 const checked = (check: string) => ({
   services: {

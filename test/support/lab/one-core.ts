@@ -1,4 +1,11 @@
+import { IMAGE } from '../images.ts'
 import type { LabHost } from './host.ts'
+
+/** For `docker run`: twelve busy processes with the weight of four containers. They end by themselves. */
+export const HOG = [
+  ...['--name', 'hog', '--cpu-shares', '4096', '--network', 'none', '--no-healthcheck'],
+  ...['--entrypoint', 'perl', IMAGE, '-e', 'for (1 .. 11) { fork or last } alarm 400; 1 while 1'],
+]
 
 /** `$1` is the parent cgroup of the host's containers. A cpuset of cgroup v1 shrinks from its leaves up. */
 const CONFINE = `
