@@ -185,7 +185,18 @@ describe('a Debian 13 under QEMU, beside a host of the lab', { skip: noLab() }, 
   })
 
   test('comes back from a reboot', async () => {
-    await vm.reboot()
+    // The connection may end first.
+    await vm.rebootBy(() => vm.tryShell('systemctl reboot'))
+    await untilServing('h1')
+    await assertIntact()
+  })
+
+  test('is shut down in order by host reboot, and put back into service', async () => {
+    // Only the VM has a `reboot` of its own. That of h1 is this machine's.
+    const reboot = (...flags: string[]) => run(h1, 'host', 'reboot', 'vm', ...flags)
+    assert.deepEqual((await until(() => reboot('--dry-run'))).match(/^\d.*/gm), ['1. vm'])
+    await vm.rebootBy(async () => assert.match(await reboot('--yes'), /^vm is rebooted$/m))
+    assert.match(await vm.shell('journalctl -b -1 -u docker -o cat'), /^Stopped docker\.service/m)
     await untilServing('h1')
     await assertIntact()
   })

@@ -44,8 +44,8 @@ export type Vm = {
   shell(script: string): Promise<string>
   /** Starts QEMU, and waits until systemd has started all units. */
   boot(): Promise<void>
-  /** Runs `systemctl reboot`, and waits in the same way. */
-  reboot(): Promise<void>
+  /** Runs `work`, which has to reboot the VM, and waits in the same way. */
+  rebootBy(work: () => Promise<unknown>): Promise<void>
   /** Cuts the power: QEMU gets SIGKILL, and the guest's page cache is lost. */
   kill(): Promise<void>
   /** The last lines on its console. */
@@ -119,10 +119,9 @@ export const addVm = async (lab: Lab, ssh: SshAccess, nameServer: string): Promi
       })
       await untilBooted()
     },
-    reboot: async () => {
+    rebootBy: async (work) => {
       const id = await readBootId()
-      // The connection may end first.
-      await tryShell('systemctl reboot')
+      await work()
       await untilBooted(id)
     },
     kill: async () => {
