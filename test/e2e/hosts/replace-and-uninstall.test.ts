@@ -29,6 +29,17 @@ const services = {
 }
 const volumes = { data: { 'x-serfnode': { standby: '1h' } }, cache: {} }
 
+/** The engine runs nothing in a container that is paused for a standby copy. Only that is waited out. */
+const execInDb = async (host: LabHost, script: string): Promise<string> => {
+  const { code, stdout, stderr } = await eventually(async () => {
+    const result = await host.tryExec(['docker', 'exec', 'shop-db-1', 'sh', '-ec', script])
+    assert.doesNotMatch(result.stderr, /is paused/)
+    return result
+  })
+  assert.equal(code, 0, stderr)
+  return stdout.trim()
+}
+
 describe('a dead server is replaced, and then all are uninstalled', { skip: noLab() }, () => {
   let lab: Lab
   let ssh: SshAccess
@@ -43,11 +54,9 @@ describe('a dead server is replaced, and then all are uninstalled', { skip: noLa
     assert.equal(code, expected, `serfnode ${line}: ${stderr}`)
     return stdout + stderr
   }
-  /** The engine runs nothing in a container that is paused for a standby copy. */
   const inDb = async (script: string): Promise<string> => {
     for (const host of [h1, h2, h3])
-      if (await host.docker('ps', '-qf', 'name=^/shop-db-1'))
-        return eventually(() => host.docker('exec', 'shop-db-1', 'sh', '-ec', script))
+      if (await host.docker('ps', '-qf', 'name=^/shop-db-1')) return execInDb(host, script)
     assert.fail('the database runs nowhere')
   }
   /** The host is as it was before, except for the volumes that the command lists. */
