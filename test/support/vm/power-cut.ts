@@ -6,7 +6,9 @@ const STOP_WRITEBACK =
   'sysctl -q vm.dirty_writeback_centisecs=0 vm.dirty_background_ratio=50 vm.dirty_ratio=60'
 
 const LINES = '/var/lib/docker/unflushed'
-const WRITE_LINES = `: >${LINES}; while echo line >>${LINES}; do echo line; sleep 2; done`
+/** A move flushes the whole file system, so a line has to fall between that and the cut. `sleep` would start a process. */
+const PAUSE = 'read -t 0.2 -u 3 || :'
+const WRITE_LINES = `exec 3<> <(:); : >${LINES}; while echo line >>${LINES}; do echo line; ${PAUSE}; done`
 
 /** Cuts the power as soon as `work` has succeeded, boots the VM, and checks that the page cache was lost. */
 export const cutPowerAfter = async (vm: Vm, work: () => Promise<unknown>): Promise<void> => {
