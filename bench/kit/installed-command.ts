@@ -8,21 +8,16 @@ import { DIST, ROOT } from '../../scripts/setup/paths.ts'
  */
 export const installCommand = (folder: string): string => {
   const target = join(folder, 'package')
+  const { bin, files }: { bin: { serfnode: string }; files: string[] } = JSON.parse(
+    readFileSync(join(ROOT, 'package.json'), 'utf8'),
+  )
   if (!existsSync(target)) {
-    const built = readdirSync(DIST).flatMap((name) =>
-      name.includes('.cache') ? [] : `dist/${name}`,
+    const bundles = readdirSync(DIST).flatMap((name) =>
+      name.endsWith('.cjs') ? `dist/${name}` : [],
     )
-    for (const path of [
-      'package.json',
-      'LICENSE',
-      'bin',
-      'scripts/supported.mjs',
-      'image',
-      'recipes',
-      'templates',
-      ...built,
-    ])
+    const listed = files.filter((path) => !path.includes('*'))
+    for (const path of ['package.json', 'LICENSE', ...listed, ...bundles])
       cpSync(join(ROOT, path), join(target, path), { recursive: true })
   }
-  return join(target, JSON.parse(readFileSync(join(target, 'package.json'), 'utf8')).bin.serfnode)
+  return join(target, bin.serfnode)
 }
