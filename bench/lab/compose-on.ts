@@ -1,3 +1,5 @@
+import { ensureCompose } from '../../scripts/setup/compose.ts'
+import { createSteps } from '../../scripts/setup/steps.ts'
 import type { LabHost } from '../../test/support/lab/host.ts'
 import { realCompose } from '../../test/support/real-compose.ts'
 import type { Tool } from '../kit/compare-commands.ts'
@@ -11,6 +13,7 @@ export const composeOn = async (
   host: LabHost,
   more: Record<string, object> = {},
 ) => {
+  await ensureCompose(createSteps(), signal)
   // Lab hosts share this machine's temporary folder.
   const fileOf = (name: string, port: number) =>
     composeProject(folder, { name, port, more }, signal).file

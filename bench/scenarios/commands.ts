@@ -1,3 +1,5 @@
+import { ensureCompose } from '../../scripts/setup/compose.ts'
+import { createSteps } from '../../scripts/setup/steps.ts'
 import { docker } from '../../test/support/docker.ts'
 import { compareCommands, type Tool } from '../kit/compare-commands.ts'
 import { composeProject } from '../kit/compose-project.ts'
@@ -18,6 +20,7 @@ export const commands: Scenario = {
   title: 'everyday commands on three services',
   run: async (context) => {
     const { cluster, signal } = context
+    await ensureCompose(createSteps(), signal)
     const ours = composeProject(cluster.folder, { name: 'sntest-ours', port: 18_081 }, signal)
     const theirs = composeProject(cluster.folder, { name: 'sntest-theirs', port: 18_082 }, signal)
     const toRun = (line: string) => (tool: Tool) =>

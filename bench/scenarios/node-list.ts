@@ -1,3 +1,5 @@
+import { ensureCompose } from '../../scripts/setup/compose.ts'
+import { createSteps } from '../../scripts/setup/steps.ts'
 import { compareCommands } from '../kit/compare-commands.ts'
 import { composeProject } from '../kit/compose-project.ts'
 import { startNodes } from '../kit/nodes.ts'
@@ -8,6 +10,7 @@ export const nodeList: Scenario = {
   name: 'node-list',
   title: '`ps` of the nodes of an engine',
   run: async (context) => {
+    await ensureCompose(createSteps(), context.signal)
     const { cluster, signal } = context
     const project = composeProject(cluster.folder, { name: 'sntest-theirs', port: 18_082 }, signal)
     context.atEnd(async () => void (await project.compose('down', '-v')))

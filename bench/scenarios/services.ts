@@ -1,3 +1,5 @@
+import { ensureCompose } from '../../scripts/setup/compose.ts'
+import { createSteps } from '../../scripts/setup/steps.ts'
 import { pause } from '../../src/lib/time.ts'
 import { docker } from '../../test/support/docker.ts'
 import {
@@ -109,6 +111,7 @@ export const services: Scenario = {
   title: 'the services of a Compose file',
   run: async (context) => {
     const { cluster, signal } = context
+    await ensureCompose(createSteps(), signal)
     const project = (name: string, port: number, more?: Record<string, object>) =>
       composeProject(cluster.folder, { name, port, ...(more && { more }) }, signal)
     const [first, second] = [project('sntest-one', 18_081), project('sntest-two', 18_082)]
