@@ -13,22 +13,33 @@ import type { Figure } from '../report/figure.ts'
 
 const VERSION = '1.9.4'
 const SERVICES = ['a', 'b', 'c']
-const LOSS_LEVELS = [20, 40]
+/** Under heavy loss, false failovers come in bursts minutes apart: a short run meets those of one side only. */
+const LOSSES = [
+  { level: 20, periods: 4 },
+  { level: 40, periods: 15 },
+]
 
 type Hosts = readonly [LabHost, LabHost, LabHost]
 
 /** A fault under which every host stays up. `begin` resolves to the function that ends it. */
-type Strain = { name: string; method: string; begin(): Promise<() => Promise<unknown>> }
+type Strain = {
+  name: string
+  method: string
+  periods: number
+  begin(): Promise<() => Promise<unknown>>
+}
 
 const listStrains = (lab: Lab, overloaded: readonly LabHost[]): Strain[] => [
-  ...LOSS_LEVELS.map((level) => ({
+  ...LOSSES.map(({ level, periods }) => ({
     name: `${level} % loss`,
     method: 'each host drops this share of incoming packets',
+    periods,
     begin: () => lab.loss(level).then(() => () => lab.heal()),
   })),
   {
     name: 'an overloaded host',
     method: 'twelve busy processes share the only core of one host with its engine and containers',
+    periods: 4,
     begin: async () => {
       for (const host of overloaded) {
         await confineToOneCore(host, labNames(lab.id).cgroup)
@@ -65,14 +76,14 @@ const measure = async (context: ScenarioContext, lab: Lab, old: Build): Promise<
   ])
   const seconds = context.amount(60, 20)
   const figures: Figure[] = []
-  for (const { name, method, begin } of listStrains(lab, [ours[2], theirs[2]])) {
+  for (const { name, method, periods, begin } of listStrains(lab, [ours[2], theirs[2]])) {
     note(name)
     const [samples, plain] = [[] as number[], [] as number[]]
     for (const hosts of [ours, theirs])
       await waitFor('each replica runs once', () => runsEachOnce(hosts), signal)
     const end = await begin()
     // An engine remembers only its latest events, so they are counted in short periods.
-    for (let run = 0, since = Date.now(); run < context.runs(4); run++) {
+    for (let run = 0, since = Date.now(); run < context.runs(periods); run++) {
       await pause(seconds * 1000, signal)
       const until = Date.now()
       samples.push(await countStarts(ours, since, until))
