@@ -54,9 +54,10 @@ describe('the guide to the PostgreSQL recipe', { skip: noLab() }, () => {
     await app.laptop.write(`${PROJECT}/compose.yaml`, JSON.stringify(SINGLE_DATABASE))
     await app.serfnode('up')
     await app.serfnode('exec', 'db', 'psql', '-c', "create table orders as select 'first' as name")
-    await follow(commandsOf('Bring in an existing database'))
     await app.writeProject()
-    await app.serfnode('up', 'db')
+    // These servers have the images already. The shop's story builds them.
+    await app.serfnode('up', 'etcd')
+    await follow(commandsOf('Bring in an existing database'))
     await follow(commandsOf('Restore a dump'))
     assert.equal(await readOrders(), 'first')
     assert.match(await app.lab.host('h1').docker('volume', 'ls', '-q'), /^shop_data$/m)

@@ -115,10 +115,14 @@ describe('the shop on three servers with a firewall, two interfaces and the newe
   })
 
   test('its database goes into the PostgreSQL recipe as the guide says, with every order', async () => {
+    await shell(`serfnode down backup
+      cp replicated.yaml compose.yaml; serfnode init --recipe postgres
+      serfnode compose build
+      serfnode up etcd`)
+    await assertUnnoticed('preparation of the recipe')
     await shell(`serfnode stop web worker
       serfnode exec -T db pg_dump -U postgres --format=custom postgres >shop.dump
-      serfnode down db backup
-      cp replicated.yaml compose.yaml; serfnode init --recipe postgres
+      serfnode down db
       serfnode up db`)
     await shell(`serfnode exec -T db on-primary pg_restore --clean --if-exists --single-transaction --dbname=postgres <shop.dump
       serfnode up`)
