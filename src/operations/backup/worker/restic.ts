@@ -179,6 +179,7 @@ export const openRestic = (
       file: string,
       tags: readonly string[],
       source: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+      { waitsForLock = true }: { waitsForLock?: boolean } = {},
     ) => {
       const labels = [
         '--host',
@@ -192,7 +193,7 @@ export const openRestic = (
         '--json',
         '--quiet',
         '--retry-lock',
-        '10m',
+        waitsForLock ? '10m' : '10s',
         ...labels,
         '--stdin-from-command',
         '--',

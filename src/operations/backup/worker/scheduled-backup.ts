@@ -1,7 +1,6 @@
 // One run of the job: a backup, its rehearsal if one is due, and then retention.
 import { requireHost } from '../../../connect/nodes/find-host.ts'
 import { CommandError } from '../../../lib/command-error.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import { BACKUP_SERVICE } from '../../../spec/service/backup.ts'
 import type { JobView } from '../../../views/policy-views.ts'
 import {
@@ -16,8 +15,8 @@ import {
   toTags,
 } from '../backup-catalog.ts'
 import type { StoredBackup } from '../worker-protocol.ts'
-import { type Restic, ResticError } from './restic.ts'
-import { findObsoleteSnapshots } from './retention.ts'
+import { applyRetention, prepareRepository } from './repository.ts'
+import type { Restic } from './restic.ts'
 import { storeBackup } from './store-backup.ts'
 import { verifyParts } from './verify-parts.ts'
 import type { WorkerContext } from './worker-context.ts'
@@ -30,23 +29,13 @@ export const findBackupJob = async (context: WorkerContext): Promise<JobView['ba
 export const readIndex = async (restic: Restic, snapshot: string) =>
   parseIndex(await restic.run(['dump', '--no-lock', '--no-cache', snapshot, `/${INDEX_FILE}`]))
 
-const hasCode = (error: unknown, code: ResticError['code']): boolean =>
-  error instanceof ResticError && error.code === code
-
 /** Resolves to its last line. Throws unless a complete backup was stored and all went well. */
 export const runScheduledBackup = async (context: WorkerContext): Promise<string> => {
-  const { settings, restic, err } = context
+  const { settings } = context
   const job = await findBackupJob(context)
   if (!job) throw new CommandError('failed', 'the node does not know this job')
   const { series } = job
-  const earlier = await restic.list().catch(async (error: unknown) => {
-    if (!hasCode(error, 'no-repository')) throw error
-    await restic.run(['init'])
-    err.line('created the repository; keep its password outside the cluster')
-    return []
-  })
-  // It removes only the locks of programs that have died.
-  await restic.run(['unlock'])
+  const earlier = await prepareRepository(context, { creates: true })
 
   const isOwn = (snapshot: ResticSnapshot): boolean => readTag(snapshot, 'series') === series
   const hasLostEarlier = job.last_good !== undefined && !earlier.some(isOwn)
@@ -86,40 +75,4 @@ const rehearse = async (id: string, series: string, context: WorkerContext): Pro
   await restic.store(REHEARSAL_FILE, toTags({ project: settings.project, series, id }), [
     Buffer.from(`${id}\n`),
   ])
-}
-
-const applyRetention = async (
-  latest: string,
-  series: string,
-  { restic, settings: { keep }, err }: WorkerContext,
-): Promise<void> => {
-  if (keep === 'all') return
-  const obsolete = findObsoleteSnapshots(await restic.list(), {
-    series,
-    latest,
-    keep,
-    now: Date.now(),
-  })
-  if (obsolete.length === 0) return
-  const forget = async (isIndex: boolean): Promise<number> => {
-    const ids = obsolete
-      .filter((each) => (fileOf(each) === INDEX_FILE) === isIndex)
-      .map(({ id }) => id)
-    if (ids.length > 0) await restic.run(['forget', ...(isIndex ? [] : ['--prune']), ...ids])
-    return ids.length
-  }
-  try {
-    // The indexes go first, so that a backup is never listed without its parts.
-    const count = await forget(true)
-    await forget(false)
-    err.line(`old backups removed: ${count}`)
-  } catch (cause) {
-    if (!hasCode(cause, 'locked'))
-      throw new CommandError(
-        'failed',
-        `backup ${latest} is complete, but old ones cannot be removed`,
-        { cause },
-      )
-    err.line(printable('old backups stay until a later run, because the repository is locked'))
-  }
 }
