@@ -1,5 +1,6 @@
 import { CommandError } from '../../../lib/command-error.ts'
 import { DEFAULT_REBOOT_COMMAND } from '../../../operations/hosts/reboot/host-shell.ts'
+import { openRebootActions } from '../../../operations/hosts/reboot/reboot-actions.ts'
 import {
   cancelReboot,
   type RebootOptions,
@@ -36,7 +37,7 @@ export const hostReboot = defineCommand<RebootOptions & { cancel?: boolean }>({
   run: async ({ cancel, ...options }, context) => {
     if (cancel && options.hosts.length > 0)
       throw new CommandError('usage', '--cancel is for all hosts, and takes no names')
-    await (cancel ? cancelReboot : rebootHosts)(options, context)
+    await (cancel ? cancelReboot : rebootHosts)(options, context, await openRebootActions(context))
     return 0
   },
 })

@@ -1,4 +1,4 @@
-// Whether the cluster can spare a host. It is asked before the first reboot, and after each. Pure.
+// Whether the cluster can spare a host. It is asked before and after each reboot. Pure.
 import { isRebootBegun } from '../../../spec/settings/reboot-labels.ts'
 import { remainingUpgradeMs } from '../../../spec/versions/upgrade-grace.ts'
 import { findBestCopy, isUnderWay, listVolumes } from '../../../views/diagnosis/custody-notes.ts'
@@ -8,18 +8,23 @@ import { replicaName, replicaReason } from '../../../views/text/replica-labels.t
 import { serviceOf } from '../bound-to-host.ts'
 import { listActiveReplicas } from './plan-reboot.ts'
 
-type TroubleRule = (placement: DiagnosedPlacement, unixMs: number) => string | undefined
+/** `ownId` is the host whose turn it is. That its reboot has begun is no trouble. */
+type TroubleRule = (
+  placement: DiagnosedPlacement,
+  unixMs: number,
+  ownId?: string,
+) => string | undefined
 
 /** Those of hosts and replicas follow from the other rules. The rest get no worse by a reboot. */
 const BLOCKING_KINDS: readonly ProblemKind[] = ['partition', 'service-down', 'crash-loop']
 
-const busyHost: TroubleRule = ({ hosts }, unixMs) =>
+export const findBusyHost: TroubleRule = ({ hosts }, unixMs, ownId) =>
   hosts
     .filter(({ left }) => !left)
-    .map(({ name, state, labels }) => {
+    .map(({ id, name, state, labels }) => {
       if (state === 'gone' || state === 'missing') return `${name} is unreachable`
       if (state !== 'up' && state !== 'drained') return `${name} is ${state}`
-      if (isRebootBegun(labels)) return `${name} is being rebooted`
+      if (isRebootBegun(labels) && id !== ownId) return `${name} is being rebooted`
       return remainingUpgradeMs(labels, unixMs) > 0 ? `${name} is being upgraded` : undefined
     })
     .find(Boolean)
@@ -60,7 +65,7 @@ const lackingCopy: TroubleRule = (placement) => {
     .join(': ')
 }
 
-const RULES = [busyHost, blockingProblem, movingData, unreadyReplica, lackingCopy]
+const RULES = [findBusyHost, blockingProblem, movingData, unreadyReplica, lackingCopy]
 
-export const findTrouble: TroubleRule = (placement, unixMs) =>
-  RULES.map((rule) => rule(placement, unixMs)).find(Boolean)
+export const findTrouble: TroubleRule = (placement, unixMs, ownId) =>
+  RULES.map((rule) => rule(placement, unixMs, ownId)).find(Boolean)

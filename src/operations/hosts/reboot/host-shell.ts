@@ -13,7 +13,10 @@ export type HostShell = { docker: Docker; image: string; name: string }
 export const DEFAULT_REBOOT_COMMAND = 'reboot'
 
 const FIND_PROGRAM = embedScript('./find-program.sh', import.meta.url)
+const READ_DOCKER_UNIT = embedScript('./read-docker-unit.sh', import.meta.url)
 const RUN_REBOOT = embedScript('./run-reboot.sh', import.meta.url)
+/** With any other state of its unit, or without one, something else may start the engine. */
+const NOT_AT_BOOT = ['disabled', 'enabled-runtime', 'masked']
 const TIMEOUT_MS = 30_000
 const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
 const BOOT_FILES = ['/proc/sys/kernel/random/boot_id', '/proc/1/stat']
@@ -63,13 +66,22 @@ export const readOwnBootId = (): Promise<string | undefined> =>
     () => undefined,
   )
 
-/** Looks for the command's program, and does not run it. */
-export const requireProgram = async (shell: HostShell, command: string, signal: AbortSignal) => {
+/** Looks for the command's program without running it, and asks systemd whether Docker would return. */
+export const requireRebootable = async (shell: HostShell, command: string, signal: AbortSignal) => {
   const [program = ''] = command.trim().split(/\s/)
-  if (await runOnHost(shell, ['sh', '-c', FIND_PROGRAM, 'sh', program], signal)) return
-  throw new CommandError('not-found', `it has no program ${program}`, {
-    hint: 'give the command that reboots it with --command',
-  })
+  if (!(await runOnHost(shell, ['sh', '-c', FIND_PROGRAM, 'sh', program], signal)))
+    throw new CommandError('not-found', `it has no program ${program}`, {
+      hint: 'give the command that reboots it with --command',
+    })
+  const state = (await runOnHost(shell, ['sh', '-c', READ_DOCKER_UNIT], signal)).trim()
+  if (NOT_AT_BOOT.includes(state))
+    throw new CommandError(
+      'conflict',
+      `its Docker does not start at boot: docker.service is ${state}`,
+      {
+        hint: `on ${shell.name}, run: ${state === 'masked' ? 'systemctl unmask docker && ' : ''}systemctl enable docker`,
+      },
+    )
 }
 
 /** From the command's output, whose last line is its exit code. Undefined if it has not failed. */

@@ -9,19 +9,12 @@ import {
   REBOOT_LABELS,
   stoppedLabel,
 } from '../../../spec/settings/reboot-labels.ts'
+import type { DiagnosedPlacement } from '../../../views/diagnosis/problem.ts'
 import type { HostView } from '../../../views/placement-view.ts'
 import { replicaName } from '../../../views/text/replica-labels.ts'
-import { assertNoProblems, openReplicaControl } from '../../lifecycle/replica-control.ts'
-import { targetName } from '../../lifecycle/replica-target.ts'
-import { startReplicas } from '../../lifecycle/start-replicas.ts'
-import { stopReplicas } from '../../lifecycle/stop-replicas.ts'
-import { requireLastCopies } from '../../volumes/copy-now.ts'
-import { findHostView, openHostAccess } from '../../volumes/host-access.ts'
-import { moveService } from '../../volumes/move-service.ts'
+import { findHostView } from '../../volumes/host-access.ts'
 import { serviceOf } from '../bound-to-host.ts'
-import { followMoves, hostPath } from '../follow-moves.ts'
-import { findTrouble } from './find-trouble.ts'
-import { readBootId, sendReboot } from './host-shell.ts'
+import { findBusyHost, findTrouble } from './find-trouble.ts'
 import {
   isJobReplica,
   listActiveReplicas,
@@ -31,13 +24,8 @@ import {
 } from './plan-reboot.ts'
 import type { RebootSession } from './reboot-session.ts'
 
-const openCluster = async (session: RebootSession) => {
-  const placement = await session.readView()
-  return { local: session.gateway(), placement }
-}
-
-export const openShell = async (session: RebootSession, hostId: string) =>
-  openHostAccess(await openCluster(session), hostId)
+/** How long paused services wait for another host that has dropped out. */
+const LAST_CHECK_MS = 30_000
 
 /** The values that remove the host's labels of the reboot. */
 export const withoutRebootLabels = ({ labels }: HostView): Record<string, string> =>
@@ -60,33 +48,51 @@ export const rebootHost = async (turn: RebootTurn, session: RebootSession): Prom
 
 /** An interrupted command may have rebooted the host already. */
 const isRebootDue = async (host: HostView, session: RebootSession): Promise<boolean> => {
-  if (isRebootBegun(host.labels)) return !(await awaitHost(host, session, { needsNewBoot: false }))
-  await session.waitFor(`${host.name} cannot be spared`, (view) => findTrouble(view, Date.now()))
+  const check = (view: DiagnosedPlacement) => findTrouble(view, Date.now(), host.id)
+  if (isRebootBegun(host.labels)) {
+    if (await awaitHost(host, session, { needsNewBoot: false })) return false
+    // The trouble may come from the pause itself, so only a host in service shows whether it lasts.
+    if (check(await session.actions.readView())) await backOut(host, session)
+  }
+  await session.waitFor(`${host.name} cannot be spared`, check)
   return true
 }
 
+const backOut = (host: HostView, session: RebootSession): Promise<void> =>
+  session.withoutAlerts(host.id, () => putBack(host, session))
+
+export const requireRebootable = ({ id, name }: HostView, { actions, command }: RebootSession) =>
+  actions.requireRebootable(id, command).catch((cause: unknown) => {
+    throw new CommandError('conflict', `${name} cannot be rebooted`, { cause })
+  })
+
 const takeOutAndReboot = async (turn: RebootTurn, session: RebootSession) => {
   const { host, isOwnMachine } = turn
-  const { signal, err } = session.context
-  const shell = await openShell(session, host.id)
+  const { actions, command, context } = session
   const current = await session.readHost(host.id)
-  const boot = await readBootId(shell, signal)
+  const { boot } = await actions.inspectHost(host.id)
   try {
+    // The plan could not check a host that was away or had begun.
+    await requireRebootable(host, session)
     await session.withoutAlerts(host.id, async () => {
       const drained = current.state !== 'drained' && { [REBOOT_LABELS.drained]: 'true' }
       await session.label(host.id, { [REBOOT_LABELS.boot]: boot, ...drained })
       await drain(current, session)
       await moveFailoverData(turn, session)
       await stopWithLastCopies(host, session)
+      // Jobs, moves and copies may have taken hours.
+      const check = (view: DiagnosedPlacement) => findBusyHost(view, Date.now(), host.id)
+      await session.waitFor(`${host.name} cannot be spared`, check, LAST_CHECK_MS)
     })
     await session.holdAlerts(host.id, session.timeout)
     if (isOwnMachine)
-      err.line('this machine reboots now; when it is back, repeat this command to end the pauses')
-    await sendReboot(await openShell(session, host.id), session.command, signal)
+      context.err.line(
+        'this machine reboots now; when it is back, repeat this command to end the pauses',
+      )
+    await actions.sendReboot(host.id, command)
   } catch (error) {
-    const undo = () => session.withoutAlerts(host.id, () => putBack(host, session))
-    if (!signal.aborted)
-      await undo().catch(() => {
+    if (!context.signal.aborted)
+      await backOut(host, session).catch(() => {
         // The first error matters, and the caller reports what is still stopped.
       })
     throw error
@@ -94,9 +100,8 @@ const takeOutAndReboot = async (turn: RebootTurn, session: RebootSession) => {
 }
 
 const drain = async ({ id, name, state }: HostView, session: RebootSession): Promise<void> => {
-  const { context, allowOutage } = session
-  const update = state === 'drained' ? {} : { drained: true, allow_outage: allowOutage }
-  await followMoves(session.gateway(), hostPath(id), update, context, { report: () => {} })
+  const update = state === 'drained' ? {} : { drained: true, allow_outage: session.allowOutage }
+  await session.actions.drain(id, update)
   await session.waitFor(`${name} is still at work`, (placement) => {
     const job = placement.replicas.find(
       (each) =>
@@ -107,44 +112,34 @@ const drain = async ({ id, name, state }: HostView, session: RebootSession): Pro
 }
 
 /** Services that share a volume move together, so the effects are listed again after each move. */
-const moveFailoverData = async ({ host, effects }: RebootTurn, session: RebootSession) => {
+const moveFailoverData = async ({ host, effects }: RebootTurn, { actions }: RebootSession) => {
   for (const tried: string[] = []; ; ) {
-    const cluster = await openCluster(session)
-    const move = listMoves(effects, listEffects(cluster.placement, host.id)).find(
+    const move = listMoves(effects, listEffects(await actions.readView(), host.id)).find(
       ({ service }) => !tried.includes(service),
     )
     if (!move) return
     tried.push(move.service)
-    await moveService(cluster, { ...move, from: host.id }, session.context)
+    await actions.moveService({ ...move, from: host.id })
   }
 }
 
 const stopWithLastCopies = async ({ id }: HostView, session: RebootSession): Promise<void> => {
-  const { context } = session
-  const cluster = await openCluster(session)
-  const services = listEffects(cluster.placement, id).flatMap(({ type, service }) =>
+  const { actions, context } = session
+  const placement = await actions.readView()
+  const services = listEffects(placement, id).flatMap(({ type, service }) =>
     type === 'stop' || type === 'move' ? service : [],
   )
-  const names = listActiveReplicas(cluster.placement)
+  const names = listActiveReplicas(placement)
     .filter((replica) => replica.host === id && services.includes(serviceOf(replica)))
     .map(replicaName)
   if (names.length > 0) {
     // This copy takes most changes while the services run, and a failure costs no pause.
-    await requireLastCopies(cluster, id, context)
+    await actions.copyVolumes(id)
     await session.label(id, Object.fromEntries(names.map((name) => [stoppedLabel(name), 'true'])))
     context.err.line(printable(`stopping ${names.join(', ')}`))
-    const { control, targets } = await findTargets(id, names, session)
-    assertNoProblems(await stopReplicas(control, targets, { skipsCopies: true }))
+    await actions.stopReplicas(id, names)
   }
-  await requireLastCopies(await openCluster(session), id, context)
-}
-
-const findTargets = async (hostId: string, names: readonly string[], session: RebootSession) => {
-  const control = await openReplicaControl(session.gateway(), session.context)
-  const targets = (await control.targets()).filter(
-    (target) => target.view?.host === hostId && names.includes(targetName(target)),
-  )
-  return { control, targets }
+  await actions.copyVolumes(id)
 }
 
 /** Waits until the host works, and the gateway has its present record. Resolves to whether it has booted. */
@@ -154,15 +149,14 @@ const awaitHost = async (
   { needsNewBoot }: { needsNewBoot: boolean },
 ): Promise<boolean> => {
   let hasBooted = false
-  await session.waitFor(`${name} has not rebooted in time`, async (placement, local) => {
+  await session.waitFor(`${name} has not rebooted in time`, async (placement) => {
     const host = findHostView(placement, id)
     if (!isHostReachable(host)) return `${name} is away`
-    const shell = await openHostAccess({ local, placement }, id)
     const before = host.labels[REBOOT_LABELS.boot]
     if (before === undefined) return `the record of ${name} has no reboot`
-    hasBooted = (await readBootId(shell, local.signal)) !== before
+    const { boot, member } = await session.actions.inspectHost(id)
+    hasBooted = boot !== before
     if (needsNewBoot && !hasBooted) return `${name} has not shut down yet`
-    const { member } = findHostView(await shell.connect(local.signal).hosts(), id)
     const stopped = listStoppedForReboot(host.labels)
     const isUnreported = placement.replicas.some(
       (each) => each.host === id && !each.status && stopped.includes(replicaName(each)),
@@ -180,14 +174,11 @@ export const putBack = async (
 ): Promise<void> => {
   const host = await session.readHost(id)
   if (!isHostReachable(host)) throw new CommandError('conflict', `${name} is unreachable`)
-  if (REBOOT_LABELS.drained in host.labels)
-    await session.gateway().post(hostPath(id), { drained: false })
+  if (REBOOT_LABELS.drained in host.labels) await session.actions.updateHost(id, { drained: false })
   const names = listStoppedForReboot(host.labels)
   if (names.length > 0) {
     session.context.err.line(printable(`starting ${names.join(', ')}`))
-    const { control, targets } = await findTargets(id, names, session)
-    const deadline = performance.now() + session.timeout
-    assertNoProblems(await startReplicas(control, targets, { deadline }))
+    await session.actions.startReplicas(id, names, session.timeout)
   }
   // The services need a moment to recover, so `until` stays.
   const { [REBOOT_LABELS.until]: _, ...removed } = withoutRebootLabels(host)

@@ -1,6 +1,5 @@
 // `host reboot`: checks, prints the plan, asks, and then gives each host its turn.
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
-import { resolveEngineAddress } from '../../../connect/engine/connect.ts'
 import { isHostReachable } from '../../../connect/engine/host-engines.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { shellQuote } from '../../../lib/strings.ts'
@@ -11,11 +10,9 @@ import type { HostView, PlacementView } from '../../../views/placement-view.ts'
 import type { StreamingContext } from '../../context.ts'
 import { askUnless } from '../../streams/confirm.ts'
 import { findHostView } from '../../volumes/host-access.ts'
-import { awaitCluster } from '../await-cluster.ts'
-import { followMoves } from '../follow-moves.ts'
 import { refuseOlderHosts } from '../refuse-older-hosts.ts'
 import { findTrouble } from './find-trouble.ts'
-import { DEFAULT_REBOOT_COMMAND, readBootId, readOwnBootId, requireProgram } from './host-shell.ts'
+import { DEFAULT_REBOOT_COMMAND } from './host-shell.ts'
 import {
   assertHarmless,
   describeTurns,
@@ -24,8 +21,9 @@ import {
   orderTurns,
   type RebootTurn,
 } from './plan-reboot.ts'
-import { openShell, putBack, rebootHost, withoutRebootLabels } from './reboot-host.ts'
-import { openRebootSession, type RebootSession, type RebootSettings } from './reboot-session.ts'
+import type { RebootActions } from './reboot-actions.ts'
+import { putBack, rebootHost, requireRebootable, withoutRebootLabels } from './reboot-host.ts'
+import { createRebootSession, type RebootSession, type RebootSettings } from './reboot-session.ts'
 
 export type RebootOptions = RebootSettings & {
   hosts: readonly string[]
@@ -35,19 +33,25 @@ export type RebootOptions = RebootSettings & {
 
 /** A host that an earlier command has taken out of service is always due, and one that it has finished never. */
 export const chooseHosts = (placement: PlacementView, names: readonly string[], unixMs: number) => {
-  const named = names.map((name) => findHostView(placement, name).id)
+  const named = names.map((name) => findHostView(placement, name))
+  const former = named.find(({ left }) => left)
+  if (former) throw new CommandError('conflict', `${former.name} has left the cluster`)
   const chosen = placement.hosts.filter(
-    ({ id, left, labels }) =>
-      !left && (names.length === 0 || named.includes(id) || isRebootBegun(labels)),
+    (host) =>
+      !host.left && (names.length === 0 || named.includes(host) || isRebootBegun(host.labels)),
   )
   const done = chosen.filter(({ labels }) => isRebootDone(labels, unixMs))
   return { done, due: chosen.filter((host) => !done.includes(host)) }
 }
 
-export const rebootHosts = async (options: RebootOptions, context: StreamingContext) => {
+export const rebootHosts = async (
+  options: RebootOptions,
+  context: StreamingContext,
+  actions: RebootActions,
+) => {
   const { out, err } = context
-  const session = await openRebootSession(options, context)
-  const placement = await awaitCluster(session.gateway())
+  const session = createRebootSession(options, context, actions)
+  const placement = await actions.awaitCluster()
   const { done, due } = chooseHosts(placement, options.hosts, Date.now())
   const isResumed = due.some(({ labels }) => isRebootBegun(labels))
   refuseOlderHosts(
@@ -55,7 +59,8 @@ export const rebootHosts = async (options: RebootOptions, context: StreamingCont
     '1.16.0',
     'for host reboot',
   )
-  if (!isResumed) assertHealthy(placement)
+  // A host that is out of service may need its pauses ended first. Its turn checks the health.
+  if (!isResumed || placement.excluded) assertHealthy(placement)
   const turns = orderTurns(await Promise.all(due.map((host) => planTurn(host, placement, session))))
   const skipped = done.map(({ name }) => `${name} was rebooted by an earlier command`)
   for (const line of [...skipped, ...describeTurns(turns, placement)])
@@ -75,14 +80,18 @@ export const rebootHosts = async (options: RebootOptions, context: StreamingCont
     })
     out.line(printable(`${turn.host.name} is rebooted`))
   }
-  await followMoves(session.gateway(), '/v1/rebalance', undefined, context)
+  await actions.rebalance()
   await forgetProgress(session)
 }
 
 /** Puts hosts back into service without a reboot, and forgets which are done. */
-export const cancelReboot = async (settings: RebootSettings, context: StreamingContext) => {
-  const session = await openRebootSession(settings, context)
-  const begun = (await session.readView()).hosts.filter(({ labels }) => isRebootBegun(labels))
+export const cancelReboot = async (
+  settings: RebootSettings,
+  context: StreamingContext,
+  actions: RebootActions,
+) => {
+  const session = createRebootSession(settings, context, actions)
+  const begun = (await actions.readView()).hosts.filter(({ labels }) => isRebootBegun(labels))
   for (const host of begun) {
     await putBack(host, session)
     context.out.line(printable(`${host.name} is back in service`))
@@ -105,23 +114,19 @@ const planTurn = async (
   placement: PlacementView,
   session: RebootSession,
 ): Promise<RebootTurn> => {
-  const { context, command } = session
-  const drained = await session.gateway().get('/v1/hosts', { drained: host.id })
+  const { actions } = session
+  const drained = await actions.simulateDrain(host.id)
   const isGateway = host.id === drained.self
   const effects = [...listEffects(drained, host.id), ...listGlobalEffects(placement, host.id)]
   const turn = { host, isGateway, effects, isOwnMachine: false }
   if (!isHostReachable(host)) return turn
   try {
-    const shell = await openShell(session, host.id)
-    await requireProgram(shell, command, context.signal)
-    const isOwnMachine =
-      (isGateway && (await resolveEngineAddress(context)).type === 'unix') ||
-      (await readBootId(shell, context.signal)) === (await readOwnBootId())
-    return { ...turn, isOwnMachine }
-  } catch (cause) {
+    await requireRebootable(host, session)
+    return { ...turn, isOwnMachine: await actions.isOwnMachine(host.id, isGateway) }
+  } catch (error) {
     // It may be shutting down, and its turn begins with a wait.
     if (isRebootBegun(host.labels)) return turn
-    throw new CommandError('conflict', `${host.name} cannot be rebooted`, { cause })
+    throw error
   }
 }
 
@@ -156,7 +161,7 @@ const reportState = async (
 }
 
 const forgetProgress = async (session: RebootSession): Promise<void> => {
-  const updates = (await session.readView()).hosts.map(async (host) => {
+  const updates = (await session.actions.readView()).hosts.map(async (host) => {
     const labels = withoutRebootLabels(host)
     // Another command may have begun with it.
     if (Object.keys(labels).length > 0 && !isRebootBegun(host.labels))

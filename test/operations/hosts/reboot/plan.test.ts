@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { findTrouble } from '../../../src/operations/hosts/reboot/find-trouble.ts'
+import { findTrouble } from '../../../../src/operations/hosts/reboot/find-trouble.ts'
 import {
   assertHarmless,
   describeTurns,
@@ -10,22 +10,22 @@ import {
   orderTurns,
   type RebootEffect,
   type RebootTurn,
-} from '../../../src/operations/hosts/reboot/plan-reboot.ts'
-import { chooseHosts } from '../../../src/operations/hosts/reboot/reboot-hosts.ts'
-import { simulate } from '../../../src/scheduler/simulate.ts'
-import type { ServiceSpec } from '../../../src/spec/service/service-spec.ts'
-import { REBOOT_LABELS } from '../../../src/spec/settings/reboot-labels.ts'
-import { UPGRADE_LABEL } from '../../../src/spec/versions/upgrade-grace.ts'
-import { type HostView, toPlacementView } from '../../../src/views/placement-view.ts'
-import { currentHost } from '../../cli/stocked-cluster.ts'
+} from '../../../../src/operations/hosts/reboot/plan-reboot.ts'
+import { chooseHosts } from '../../../../src/operations/hosts/reboot/reboot-hosts.ts'
+import { simulate } from '../../../../src/scheduler/simulate.ts'
+import type { ServiceSpec } from '../../../../src/spec/service/service-spec.ts'
+import { REBOOT_LABELS } from '../../../../src/spec/settings/reboot-labels.ts'
+import { UPGRADE_LABEL } from '../../../../src/spec/versions/upgrade-grace.ts'
+import { type HostView, toPlacementView } from '../../../../src/views/placement-view.ts'
+import { currentHost } from '../../../cli/stocked-cluster.ts'
 import {
   FAILOVER,
   simulateCustody,
   withData,
   withStandby,
-} from '../../policies/custody/simulated-custody.ts'
-import { placed, spec } from '../../runtime/replicas/fixtures.ts'
-import { GONE, hinting, hostsWith, LEFT, placementWith, replica, transfer } from './placements.ts'
+} from '../../../policies/custody/simulated-custody.ts'
+import { placed, spec } from '../../../runtime/replicas/fixtures.ts'
+import { GONE, hinting, hostsWith, LEFT, placementWith, replica, transfer } from '../placements.ts'
 
 const NOW = 1_800_000_000_000
 const BEGUN = { labels: { [REBOOT_LABELS.boot]: 'boot/1' } }

@@ -1,15 +1,15 @@
 // Nothing here runs a command: this machine must not reboot.
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { hostReboot } from '../../../src/cli/commands/cluster/host-reboot.ts'
-import { listUserLabels } from '../../../src/connect/clusters/cluster-labels.ts'
+import { hostReboot } from '../../../../src/cli/commands/cluster/host-reboot.ts'
+import { listUserLabels } from '../../../../src/connect/clusters/cluster-labels.ts'
 import {
   explainRefusal,
   parseBootId,
   readOwnBootId,
-} from '../../../src/operations/hosts/reboot/host-shell.ts'
-import { toCommand } from '../../../src/operations/hosts/reboot/reboot-hosts.ts'
-import { REBOOT_LABELS, stoppedLabel } from '../../../src/spec/settings/reboot-labels.ts'
+} from '../../../../src/operations/hosts/reboot/host-shell.ts'
+import { toCommand } from '../../../../src/operations/hosts/reboot/reboot-hosts.ts'
+import { REBOOT_LABELS, stoppedLabel } from '../../../../src/spec/settings/reboot-labels.ts'
 
 describe('the command that reboots a host', () => {
   test("is the host's own reboot by default", () => {
