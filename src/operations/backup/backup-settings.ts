@@ -2,12 +2,17 @@
 import { posix } from 'node:path'
 import { type LoadedProject, variablesFor } from '../../spec/compose/load/open-project.ts'
 import { type Finding, findIf } from '../../spec/compose/parse/context.ts'
-import type { ComposeBackup } from '../../spec/compose/policy-model.ts'
+import type { ComposeBackup, ComposeDump } from '../../spec/compose/policy-model.ts'
 import { listProjectMounts } from '../../spec/compose/project-paths.ts'
 import { toMilliseconds } from '../../spec/compose/units.ts'
-import { BACKUP_SERVICE, type BackupSettings } from '../../spec/service/backup.ts'
+import {
+  BACKUP_SERVICE,
+  type BackupSettings,
+  type DumpSettings,
+} from '../../spec/service/backup.ts'
 import { readSecretText } from '../project/service-files.ts'
 import { throwIfAny } from '../up/checks.ts'
+import { DATABASE_COMMANDS } from './databases/commands.ts'
 
 const DEFAULT_KEEP = { last: 3, daily: 14, monthly: 12 }
 
@@ -37,12 +42,19 @@ export const readBackupSettings = async (
     rehearse: toMilliseconds(rehearse),
     timeout: toMilliseconds(timeout),
     commands: Object.fromEntries(
-      services.flatMap(([name, own]) => (typeof own === 'object' ? [[name, own]] : [])),
+      services.flatMap(([name, own]) =>
+        typeof own === 'object' ? [[name, toDumpSettings(own)]] : [],
+      ),
     ),
     skipped: services.flatMap(([name, own]) => (own === false ? name : [])),
     exclude: exclude.flatMap((entry) => resolveExcluded(project, entry) ?? []),
   }
 }
+
+const toDumpSettings = ({ type, dump = [], restore = [], ...rest }: ComposeDump): DumpSettings => ({
+  ...(type ? DATABASE_COMMANDS[type] : { dump, restore }),
+  ...rest,
+})
 
 /** A volume's full name, or a path as the services' mounts give it. Undefined if the project has no such thing. */
 const resolveExcluded = (project: LoadedProject, entry: string): string | undefined => {

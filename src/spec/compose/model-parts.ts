@@ -1,9 +1,9 @@
 import type {
-  BackupCommands,
   ComposeAcmeDns,
   ComposeAlerts,
   ComposeAutoscale,
   ComposeBackup,
+  ComposeDump,
   ComposeRoute,
   ComposeSchedule,
 } from './policy-model.ts'
@@ -233,7 +233,7 @@ export type ServiceExtension = SerfnodeExtension & {
   members?: boolean | { needs: number }
   /** `http` is like `:8008/primary`. */
   primary?: { http: string }
-  backup?: boolean | BackupCommands
+  backup?: boolean | ComposeDump
 }
 
 export type ProjectExtension = SerfnodeExtension &

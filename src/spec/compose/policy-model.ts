@@ -1,5 +1,5 @@
 // The policies in `x-serfnode`, as `serfnode config` prints them.
-import type { KeepPolicy } from '../service/backup.ts'
+import type { DatabaseType, KeepPolicy } from '../service/backup.ts'
 import type { AlertFormat } from '../service/policies.ts'
 
 export type ComposeSchedule = {
@@ -38,7 +38,15 @@ export type ComposeBackup = {
   timeout?: string
 }
 
-export type BackupCommands = { dump: string[]; restore: string[] }
+/** It has `type`, or `dump` and `restore`. */
+export type ComposeDump = {
+  type?: DatabaseType
+  dump?: string[]
+  restore?: string[]
+  replaces?: string[]
+  omits?: string[]
+  external?: boolean
+}
 
 export type VolumeExtension = { standby?: ComposeStandby }
 

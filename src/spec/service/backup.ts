@@ -9,6 +9,22 @@ export const BACKUP_SERVICE = 'serfnode-backup'
 /** restic's kinds of storage, without the local folder, which would be one of the job's container. */
 export const REPOSITORY_PATTERN = /^(s3|b2|azure|gs|swift|sftp|rest|rclone):\S.*$/
 
+/** Serfnode has the commands that dump and restore these. */
+export const DATABASE_TYPES = ['postgres', 'mariadb'] as const
+
+export type DatabaseType = (typeof DATABASE_TYPES)[number]
+
+const DumpSettingsSchema = v.object({
+  dump: StringListSchema,
+  restore: StringListSchema,
+  /** Paths in the container. Read it with `isDumped`. */
+  replaces: v.optional(StringListSchema),
+  omits: v.optional(StringListSchema),
+  external: v.optional(v.boolean()),
+})
+
+export type DumpSettings = InferReadonly<typeof DumpSettingsSchema>
+
 export const KEEP_RULES = ['last', 'hourly', 'daily', 'weekly', 'monthly', 'yearly'] as const
 
 export type KeepPolicy = { [Rule in (typeof KEEP_RULES)[number]]?: number | undefined }
@@ -25,7 +41,7 @@ const BackupSettingsSchema = v.object({
   rehearse: CountSchema,
   timeout: CountSchema,
   /** By service. */
-  commands: v.record(v.string(), v.object({ dump: StringListSchema, restore: StringListSchema })),
+  commands: v.record(v.string(), DumpSettingsSchema),
   /** The services with `backup: false`. */
   skipped: StringListSchema,
   /** The full names of volumes, and mounted paths as the Compose file has them. */

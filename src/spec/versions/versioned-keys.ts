@@ -51,6 +51,7 @@ export const VERSIONED_KEYS = {
   'proxy-settings': { key: 'default_certificate, or a service in trusted_proxies', since: '1.15.0' },
   backup: { key: 'x-serfnode.backup', since: '1.16.0', inService: (spec) => spec.schedule?.backup },
   'image-cleanup': { key: 'image_cleanup', since: '1.16.0' },
+  'scratch-copies': { key: 'backup restore', since: '1.19.0' },
 } as const satisfies Record<string, VersionedKey>
 
 export type Capability = keyof typeof VERSIONED_KEYS

@@ -1,11 +1,16 @@
 // `backup` in `x-serfnode`, at the top of a Compose file and in a service.
 import { text } from '../../keys/value-parsers.ts'
-import { KEEP_RULES, type KeepPolicy, REPOSITORY_PATTERN } from '../../service/backup.ts'
+import {
+  DATABASE_TYPES,
+  KEEP_RULES,
+  type KeepPolicy,
+  REPOSITORY_PATTERN,
+} from '../../service/backup.ts'
 import { integer, transform } from '../../yaml/combinators.ts'
-import { boolean, oneOf } from '../../yaml/scalars.ts'
+import { BOOLEANS, boolean, oneOf } from '../../yaml/scalars.ts'
 import { listOf, shortOrLong, type ValueParser } from '../../yaml/value-parser.ts'
 import { report, scalarText } from '../../yaml/yaml-value.ts'
-import type { BackupCommands, ComposeBackup } from '../policy-model.ts'
+import type { ComposeBackup, ComposeDump } from '../policy-model.ts'
 import { command } from './command.ts'
 import type { ParseContext } from './context.ts'
 import { secretEnvironment } from './ingress.ts'
@@ -59,13 +64,41 @@ const script: ValueParser<string[]> = {
   },
 }
 
-export const serviceBackup = shortOrLong<boolean | BackupCommands>(
-  boolean,
+const databaseType = oneOf(DATABASE_TYPES)
+
+const containerPath = transform(text, (path, at) =>
+  path.startsWith('/') ? path : report(at, 'expected a path in the container, such as /data'),
+)
+
+const shortDump: ValueParser<boolean | ComposeDump> = {
+  expected: `${DATABASE_TYPES.join(', ')} or false`,
+  schema: { anyOf: [boolean.schema, databaseType.schema] },
+  read: (value) => {
+    const word = scalarText(value) ?? ''
+    const type = DATABASE_TYPES.find((each) => each === word)
+    if (type) return { type }
+    return BOOLEANS.has(word.toLowerCase())
+      ? boolean.read(value)
+      : report(value, `expected ${shortDump.expected}, or a map with dump and restore`)
+  },
+}
+
+export const serviceBackup = shortOrLong<boolean | ComposeDump>(
+  shortDump,
   transform(
-    struct<BackupCommands>({ dump: script, restore: script }, { required: ['dump', 'restore'] }),
-    (commands, at) =>
-      [commands.dump, commands.restore].some((words) => !words.at(-1)?.trim())
-        ? report(at, 'expected a command in both dump and restore')
-        : commands,
+    struct<ComposeDump>({
+      type: databaseType,
+      dump: script,
+      restore: script,
+      replaces: listOf(containerPath),
+      omits: strings,
+      external: boolean,
+    }),
+    (own, at) => {
+      const given = [own.dump, own.restore].filter((words) => words?.at(-1)?.trim())
+      return given.length === (own.type ? 0 : 2)
+        ? own
+        : report(at, 'expected a command in both dump and restore, or else only a type')
+    },
   ),
 )

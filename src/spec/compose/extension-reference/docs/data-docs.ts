@@ -4,8 +4,8 @@ export const DATA_DOCS: SettingDocs = {
   backup: {
     purpose: 'store encrypted backups outside the cluster',
     meaning:
-      "At the top level, it has a scheduled job store the project's volumes and writable folders with restic. In a service, it gives `dump` and `restore` in place of that service's files, and `backup: false` leaves the service out.",
-    type: 'map; in a service also `false`',
+      "At the top level, it has a scheduled job store the project's volumes and writable folders with restic. In a service, `postgres` or `mariadb` stores a dump in place of the database's files, and `false` leaves the service out.",
+    type: 'map; in a service also `postgres`, `mariadb` or `false`',
     example: `
 x-serfnode:
   backup:
@@ -18,9 +18,7 @@ services:
   db:
     image: postgres:17
     x-serfnode:
-      backup:
-        dump: pg_dump -U postgres --format=custom --compress=0 postgres
-        restore: dropdb -U postgres --if-exists --force postgres && pg_restore -U postgres --create --exit-on-error -d template1`,
+      backup: postgres`,
     keys: {
       to: {
         type: 'string',
@@ -62,7 +60,8 @@ services:
       },
       rehearse: {
         default: '`720h`',
-        meaning: 'How often a new backup is read back whole and checked.',
+        meaning:
+          'How often a new backup is read back whole, and its dumps are loaded into a scratch copy.',
       },
       timeout: {
         default: '`12h`',
@@ -77,6 +76,10 @@ services:
         type: 'list',
         meaning: 'Further flags for each call of restic, such as `--limit-upload=5000`.',
       },
+      type: {
+        meaning:
+          "In a service. Takes Serfnode's commands for that database, in place of `dump` and `restore`.",
+      },
       dump: {
         type: 'string for `sh -ec`, or a list of words',
         meaning:
@@ -85,6 +88,22 @@ services:
       restore: {
         type: 'string for `sh -ec`, or a list of words',
         meaning: "In a service. Replaces the service's data with the dump on its standard input.",
+      },
+      replaces: {
+        type: 'list',
+        default: "the database's usual folder",
+        meaning:
+          'In a service. The paths in its container whose data the dump has, such as `[/data]`. Its other volumes and folders are stored as files.',
+      },
+      omits: {
+        type: 'list',
+        meaning:
+          'In a service. What its dump leaves out on purpose, as a failed rehearsal names it: `[test, shop.cache]`.',
+      },
+      external: {
+        default: '`false`',
+        meaning:
+          'In a service. Its commands reach a database outside the project, so no scratch copy can load its dump.',
       },
     },
     guide: ['Back up and restore', 'data/backups.md'],
