@@ -1,40 +1,45 @@
 // Runs restic on one repository.
 import { type ChildProcess, spawn } from 'node:child_process'
-import type { Readable, Writable } from 'node:stream'
+import { createInterface } from 'node:readline'
+import type { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import * as v from 'valibot'
-import { embedScript } from '../../../lib/embed-script.ts'
 import { SerfnodeError } from '../../../lib/errors.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
-import { deadlineSignal } from '../../../lib/time.ts'
+import { deadlineSignal, waitAtMost } from '../../../lib/time.ts'
 import type { BackupSettings } from '../../../spec/service/backup.ts'
 import type { OperationContext } from '../../context.ts'
 import { type ResticSnapshot, ResticSnapshotSchema } from '../backup-catalog.ts'
+import { FEEDER, feedRestic } from './feed-restic.ts'
+import { createFaultReader, type ResticFault } from './restic-faults.ts'
 
 /** A failure of restic or of the storage, as opposed to one of the data's source. */
 export class ResticError extends SerfnodeError<
-  'no-repository' | 'locked' | 'wrong-password' | 'failed'
+  'no-repository' | 'locked' | 'wrong-password' | ResticFault
 > {}
 
 /** restic would try a server that does not answer for a quarter of an hour. */
 const OPEN_TIMEOUT_MS = 45_000
+/** How long a storage may stall or fail, while a dump holds its locks. */
+const PATIENCE_MS = 180_000
 /** For restic to remove its lock. */
 const KILL_AFTER_MS = 5_000
+/** For a source to clean up. One that hangs does so at its next chunk. */
+const SOURCE_END_MS = 1_000
 const MAX_ERROR_LENGTH = 4_000
 /** restic groups snapshots by host, and the job moves between hosts. */
 const HOST = 'serfnode'
-const FEEDER = ['sh', '-c', embedScript('./feed-restic.sh', import.meta.url)]
 
 const RETRY = /retrying after/
 
 const FAILURES: Readonly<Record<number, [ResticError['code'], string]>> = {
   10: [
     'no-repository',
-    'there is no repository at the address in x-serfnode.backup.to; the first backup creates it',
+    'there is no repository at the address in x-serfnode.backup.to, or it has lost its file config; the first backup creates one',
   ],
   11: [
     'locked',
-    'another program has locked the repository; a lock whose owner has died ends after 30 minutes',
+    'another program has locked the repository; a lock whose owner has died ends after 30 minutes, if the key may delete it',
   ],
   12: ['wrong-password', 'RESTIC_PASSWORD is not the password of the repository'],
 }
@@ -91,12 +96,24 @@ const toResticError = (
   return new ResticError('failed', `restic ${command} ${outcome}${cause && `: ${cause}`}`)
 }
 
+const describeFault = (fault: ResticFault, command: string | undefined, cause: string): string =>
+  fault === 'lock-expired'
+    ? `restic cannot renew its lock; for a part that takes over 22 minutes, the key must be allowed to delete in locks/: ${cause}`
+    : `restic ${command} has failed: ${cause}`
+
+const toUnreadableError = (causes: readonly string[]): ResticError =>
+  new ResticError(
+    'unreadable',
+    `a backup may be missing, because ${causes.length} of the files in snapshots/ cannot be read; delete from the storage those that are damaged for good: ${causes.slice(0, 3).join('; ').replaceAll('Ignoring ', '')}`,
+  )
+
 export type Restic = ReturnType<typeof openRestic>
 
 export const openRestic = (
   access: Access,
   stop: AbortSignal,
   { env, err }: Pick<OperationContext, 'env' | 'err'>,
+  patienceMs = PATIENCE_MS,
 ) => {
   const start = (args: readonly string[], signal = stop) => {
     signal.throwIfAborted()
@@ -104,34 +121,47 @@ export const openRestic = (
       env: { ...env, ...access.environment, RESTIC_REPOSITORY: access.repository },
       stdio: ['ignore', 'pipe', 'pipe', 'pipe', 'pipe'],
     })
-    let errors = ''
-    child.stderr?.setEncoding('utf8').on('data', (data: string) => {
-      // It tries again for a long time, so the log says early what it waits for.
-      if (RETRY.test(data) && !RETRY.test(errors))
-        err.line(printable(`restic tries again: ${explainResticOutput(data, access)}`))
-      errors = `${errors}${data}`.slice(-MAX_ERROR_LENGTH)
-    })
     const end = (): void => {
       child.kill('SIGINT')
       setTimeout(() => child.kill('SIGKILL'), KILL_AFTER_MS).unref()
       for (const pipe of child.stdio.slice(3)) pipe?.destroy()
     }
     signal.addEventListener('abort', end)
+    let failure: ResticError | undefined
+    const giveUp = (fault: ResticFault, cause: string): void => {
+      if (failure) return
+      failure = new ResticError(fault, describeFault(fault, args[0], cause))
+      end()
+    }
+    let errors = ''
+    const unreadable: string[] = []
+    const readFault = createFaultReader(args[0], patienceMs)
+    createInterface({ input: child.stderr as Readable }).on('line', (line) => {
+      const [fault, cause] = [readFault(line, performance.now()), explainResticOutput(line, access)]
+      if (fault === 'unreadable') unreadable.push(cause)
+      else if (fault) giveUp(fault, cause)
+      // It tries again for a long time, so the log says early what it waits for.
+      else if (RETRY.test(line) && !RETRY.test(errors))
+        err.line(printable(`restic tries again: ${cause}`))
+      errors = `${errors}${line}\n`.slice(-MAX_ERROR_LENGTH)
+    })
     const exited = new Promise<void>((resolve, reject) => {
       child.once('error', (cause) =>
         reject(new ResticError('failed', 'cannot run restic', { cause })),
       )
       child.once('close', (code) => {
         signal.removeEventListener('abort', end)
-        if (code === 0) resolve()
-        else
+        if (failure) reject(failure)
+        else if (code !== 0)
           reject(toResticError(args[0], code, signal.aborted, explainResticOutput(errors, access)))
+        else if (unreadable.length > 0) reject(toUnreadableError(unreadable))
+        else resolve()
       })
     })
     exited.catch(() => {
       // Each caller awaits it, but only after the output.
     })
-    return { child, output: child.stdout as Readable, exited, end }
+    return { child, output: child.stdout as Readable, exited, end, giveUp }
   }
 
   const run = async (args: readonly string[], signal?: AbortSignal): Promise<string> => {
@@ -142,10 +172,13 @@ export const openRestic = (
   return {
     run,
 
-    /** Those of the project, oldest first. Like `read`, it takes no lock, so it works on storage that is full or read-only. */
-    list: async (): Promise<ResticSnapshot[]> => {
+    /**
+     * Those of the project, oldest first. Like `read`, it takes no lock, so it works on storage that is full or read-only.
+     * It fails if a snapshot cannot be read, since that may be the newest. `skipsUnreadable` makes that a warning.
+     */
+    list: async ({ skipsUnreadable = false } = {}): Promise<ResticSnapshot[]> => {
       await run(['cat', 'config', '--no-lock'], deadlineSignal(OPEN_TIMEOUT_MS, stop))
-      const json = await run([
+      const { output, exited } = start([
         'snapshots',
         '--no-lock',
         '--json',
@@ -154,6 +187,11 @@ export const openRestic = (
         '--tag',
         `project=${access.project}`,
       ])
+      const json = await text(output)
+      await exited.catch((error: ResticError) => {
+        if (!skipsUnreadable || error.code !== 'unreadable') throw error
+        err.line(printable(error.message))
+      })
       return v.parse(v.array(ResticSnapshotSchema), JSON.parse(json))
     },
 
@@ -188,10 +226,12 @@ export const openRestic = (
         '--stdin-filename',
         file,
       ]
-      const { child, output, exited } = start([
+      const { child, output, exited, giveUp } = start([
         'backup',
         '--json',
         '--quiet',
+        // Looking for a parent, restic would fail at any snapshot that it cannot read.
+        '--force',
         '--retry-lock',
         waitsForLock ? '10m' : '10s',
         ...labels,
@@ -199,19 +239,15 @@ export const openRestic = (
         '--',
         ...FEEDER,
       ])
-      const [data, done] = child.stdio.slice(3) as [Writable, Writable]
-      for (const pipe of [data, done]) pipe.on('error', () => {})
       const summary = text(output)
-      const feed = async (): Promise<void> => {
-        for await (const chunk of source)
-          if (await new Promise((resolve) => data.write(chunk, resolve))) return
-        done.write('\n')
-      }
-      const fed = feed().finally(() => [data, done].map((pipe) => pipe.end()))
+      const onStall = () => giveUp('failed', 'the storage has stopped taking data')
+      const fed = feedRestic(child, source, { patienceMs, onStall })
       // Whichever fails first is the cause. A source that hangs must not hide a failure of restic.
       await Promise.all([fed, exited]).catch(async (error: unknown) => {
-        await Promise.allSettled([exited])
-        throw stop.aborted ? ((await exited.catch((own: unknown) => own)) ?? error) : error
+        const wasEnded = child.killed
+        await Promise.allSettled([exited, waitAtMost(fed, SOURCE_END_MS)])
+        if (wasEnded) await exited
+        throw error
       })
       const stored = v.parse(
         SummarySchema,
