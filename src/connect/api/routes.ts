@@ -33,6 +33,7 @@ export type GetRoutes = WatchRoutes & {
   '/v1/keys': Keys
   '/v1/keys/ingress': ApiBody<'IngressKeys'>
   '/v1/listing': { listing: ReplicaListing }
+  '/v1/records/work': { records: readonly unknown[] }
   '/v1/settings': ApiBody<'HostSettings'>
   '/v1/usage': ApiBody<'Usage'>
   '/v1/volumes/sets': ApiBody<'VolumeSets'>

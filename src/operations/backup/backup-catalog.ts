@@ -9,6 +9,8 @@ import { CountSchema, StringListSchema } from '../../lib/json-schemas.ts'
 export const INDEX_FILE = 'index.json'
 /** It notes that its backup has been read back. */
 export const REHEARSAL_FILE = 'rehearsed'
+/** It notes that its backup has failed a rehearsal. */
+export const FAILURE_FILE = 'failed'
 
 const SnapshotIdSchema = v.pipe(v.string(), v.regex(/^[0-9a-f]{8,64}$/))
 
@@ -43,6 +45,8 @@ export const IndexSchema = v.object({
   version: v.literal(1),
   parts: v.array(PartSchema),
   missing: v.array(GapSchema),
+  /** In an `undo` backup: what its restore has stopped, as `PROJECT/SERVICE.NUMBER`, or a scheduled job as `PROJECT/SERVICE`. */
+  stopped: v.optional(StringListSchema),
 })
 
 export type BackupPart = InferReadonly<typeof PartSchema>
@@ -67,6 +71,7 @@ const KindSchema = v.picklist(['complete', 'partial', 'undo'])
 
 export const BackupSchema = v.object({
   id: v.string(),
+  /** That of its oldest data. */
   time: v.string(),
   kind: KindSchema,
   series: v.string(),
@@ -76,6 +81,9 @@ export const BackupSchema = v.object({
   lacks: StringListSchema,
   /** When it was read back. */
   rehearsed: v.optional(v.string()),
+  /** The services whose dumps that rehearsal has loaded. */
+  loaded: v.optional(StringListSchema),
+  has_failed_rehearsal: v.optional(v.boolean()),
   /** The snapshot of its index. */
   snapshot: SnapshotIdSchema,
 })
@@ -117,25 +125,34 @@ export const fileOf = ({ paths }: ResticSnapshot): string => paths[0]?.slice(1) 
 
 const toIso = ({ time }: ResticSnapshot): string => new Date(time).toISOString()
 
-/** Oldest first. */
+/** A snapshot has the time at which restic began, and the data of a backup was copied before that. */
+const findOldest = (snapshots: readonly ResticSnapshot[]): string => {
+  const times = snapshots.flatMap((each) => [each.time, ...readTags(each, 'began')])
+  return new Date(Math.min(...times.map(Date.parse).filter(Number.isFinite))).toISOString()
+}
+
+/** Oldest first. A later index of a backup replaces an earlier one. */
 export const listBackups = (snapshots: readonly ResticSnapshot[]): Backup[] =>
   snapshots
     .flatMap((index): Backup | [] => {
       const [id, series, kind] = ['backup', 'series', 'kind'].map((key) => readTag(index, key))
       if (!id || !series || !v.is(KindSchema, kind)) return []
-      const others = snapshots.filter((each) => each !== index && readTag(each, 'backup') === id)
-      const rehearsal = others.findLast((each) => fileOf(each) === REHEARSAL_FILE)
-      const files = others
-        .filter((each) => fileOf(each) !== REHEARSAL_FILE)
+      const own = snapshots.filter((each) => readTag(each, 'backup') === id)
+      const find = (file: string) => own.findLast((each) => fileOf(each) === file)
+      if (find(INDEX_FILE) !== index) return []
+      const rehearsal = find(REHEARSAL_FILE)
+      const files = own
+        .filter((each) => ![INDEX_FILE, REHEARSAL_FILE, FAILURE_FILE].includes(fileOf(each)))
         .map((each) => [fileOf(each), each.summary?.total_bytes_processed ?? 0])
       return {
         id,
-        time: toIso(index),
+        time: findOldest(own),
         kind,
         series,
         files: Object.fromEntries(files),
         lacks: readTags(index, 'lacks'),
-        ...(rehearsal && { rehearsed: toIso(rehearsal) }),
+        ...(rehearsal && { rehearsed: toIso(rehearsal), loaded: readTags(rehearsal, 'loaded') }),
+        ...(find(FAILURE_FILE) && { has_failed_rehearsal: true }),
         snapshot: index.id,
       }
     })

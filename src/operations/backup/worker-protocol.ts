@@ -1,7 +1,7 @@
 // A command sends the worker one line of JSON. The worker answers with lines of its progress, and then its result.
 import * as v from 'valibot'
 import type { BackupSettings } from '../../spec/service/backup.ts'
-import type { RestoredProject } from '../volumes/archives/plan-restore.ts'
+import type { RestoreOptions } from '../volumes/archives/plan-restore.ts'
 import {
   type Backup,
   type BackupIndex,
@@ -9,17 +9,33 @@ import {
   BackupSchema,
   IndexSchema,
 } from './backup-catalog.ts'
+import type { ScratchRequest } from './scratch/scratch-copy.ts'
 
 /** A mounted path of a host, and the part of a backup that replaces it. `host` is an id. */
 export type PathRestore = { part: BackupPart; host: string; entry: string }
+
+/** What a restore is about to replace. It is stored whatever the settings leave out. */
+export type SaveRequest = {
+  /** Services. */
+  dumps: readonly string[]
+  /** As the Compose file has them. */
+  paths: readonly string[]
+  sets: readonly { services: readonly string[]; volumes: readonly string[] }[]
+  /** The backup that gets these parts too. */
+  into?: StoredBackup | undefined
+  /** For the index. */
+  stopped?: readonly string[]
+  /** It gets no index, so it is never listed. It does not wait for a lock. */
+  isTrial?: boolean
+}
 
 export type WorkerRequests = {
   list: object
   index: { backup: Backup }
   verify: { parts: readonly BackupPart[] }
-  /** Stores the data of these services, for undoing a restore. */
-  save: { services: readonly string[]; hasVolumes: boolean }
-  importVolumes: { part: BackupPart; name: string; project: RestoredProject }
+  store: SaveRequest
+  copy: ScratchRequest
+  importVolumes: { part: BackupPart } & RestoreOptions
   replace: { paths: readonly PathRestore[]; dumps: readonly BackupPart[] }
 }
 
@@ -28,7 +44,8 @@ export const WORKER_RESULTS = {
   index: IndexSchema,
   verify: v.undefined(),
   /** Without an id, there was nothing to store. */
-  save: v.object({ id: v.optional(v.string()), ...IndexSchema.entries }),
+  store: v.object({ id: v.optional(v.string()), ...IndexSchema.entries }),
+  copy: v.undefined(),
   importVolumes: v.undefined(),
   replace: v.undefined(),
 } satisfies Record<keyof WorkerRequests, v.GenericSchema>

@@ -1,5 +1,7 @@
 import { listBackups, type ResticSnapshot } from '../../../src/operations/backup/backup-catalog.ts'
+import { toServiceSpec } from '../../../src/spec/compose/service-spec.ts'
 import type { BackupSettings } from '../../../src/spec/service/backup.ts'
+import { IMAGE, loadProject } from '../../spec/compose/load-project.ts'
 
 export const SETTINGS: BackupSettings = {
   project: 'shop',
@@ -45,9 +47,9 @@ export const taken = (
 
 export const backupsOf = (...backups: ResticSnapshot[][]) => listBackups(backups.flat())
 
-export const mount = (path: string, hosts = ['h1'], is_writable = true) => ({
+export const mount = (path: string, hosts = ['h1'], is_writable = true, target = '/mounted') => ({
   source: path.replace(/^\./, '/srv/shop'),
-  target: '/mounted',
+  target,
   hosts,
   is_writable,
   ...(path.startsWith('.') && { path }),
@@ -60,3 +62,14 @@ export const service = (name: string, changes = {}) => ({
   ready: 1,
   ...changes,
 })
+
+/** The specs that `up` makes of a Compose file, by service. */
+export const specsOf = async (text: string) => {
+  const project = await loadProject(text)
+  return Object.fromEntries(
+    Object.keys(project.services).map((name) => [
+      name,
+      toServiceSpec(project, name, { image: IMAGE, files: [] }),
+    ]),
+  )
+}

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { type BackupIndex, parseIndex } from '../../../src/operations/backup/backup-catalog.ts'
-import { chooseBackup } from '../../../src/operations/backup/choose-backup.ts'
+import { chooseBackup } from '../../../src/operations/backup/restore/choose-backup.ts'
 import {
   locatePaths,
   planBackupRestore,
-} from '../../../src/operations/backup/plan-backup-restore.ts'
+} from '../../../src/operations/backup/restore/plan-backup-restore.ts'
 import { formatError } from '../../../src/operations/format-error.ts'
 import { backupsOf, mount, SETTINGS, service, taken } from './fixtures.ts'
 
@@ -107,29 +107,15 @@ const plan = (name?: string, cluster = {}, settings = SETTINGS) =>
   } as never)
 
 describe('the plan of a restore', () => {
-  test('stops all but the database and what that needs, for the project or a dump', () => {
-    for (const name of [undefined, 'db'])
-      assert.deepEqual(plan(name).stopped, ['web', 'resizer', 'search', 'worker'])
+  test('has all parts for the project, and for a service also the volumes that it shares', () => {
     assert.deepEqual(plan().items, ['shop_uploads', 'shop_index', './media', 'the data of db'])
     assert.deepEqual(
       [plan('db').items, plan().created, plan().started],
       [['the data of db'], [], []],
     )
-  })
-
-  test('stops all for a project that has no dump', () => {
-    const index = { ...INDEX, parts: [MEDIA] }
-    const cluster = { deployed: DEPLOYED, hosts: HOSTS } as never
-    assert.equal(
-      planBackupRestore(index, undefined, { ...SETTINGS, commands: {} }, cluster).stopped.length,
-      DEPLOYED.length,
-    )
-  })
-
-  test('has, for a service, also those that share its volumes', () => {
-    const { items, stopped } = plan('web')
+    const { items, withFiles } = plan('web')
     assert.deepEqual(
-      [items, stopped],
+      [items, withFiles],
       [
         ['shop_uploads', './media'],
         ['web', 'resizer'],
@@ -163,7 +149,7 @@ describe('the plan of a restore', () => {
 
   test('writes a path only where a service mounts it for writing', () => {
     const locate = (parts: (typeof MEDIA)[], ...mounts: object[]) =>
-      locatePaths(parts, [service('web', { mounts })] as never, { hosts: HOSTS } as never).map(
+      locatePaths(parts, { deployed: [service('web', { mounts })], hosts: HOSTS } as never).map(
         ({ host, entry }) => `${host} ${entry}`,
       )
     assert.deepEqual(locate([MEDIA], mount('./media', ['h2'])), ['h2 /srv/shop/media/'])

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { listSources } from '../../../src/operations/backup/worker/list-sources.ts'
 import { mountsEntry } from '../../../src/spec/service/copied-paths.ts'
-import { mount, SETTINGS, service } from './fixtures.ts'
+import { mount, SETTINGS, service, specsOf } from './fixtures.ts'
 
 const volume = (name: string, owner: string, changes = {}) => ({
   name,
@@ -18,9 +18,13 @@ const set = (services: string[], ...names: string[]) => ({
   volumes: names.map((name) => ({ name })),
 })
 
+const withDb = (keys: string) =>
+  specsOf(`services: { db: { image: app, ${keys} } }\nvolumes: { data: , files: }`)
+
 const CLUSTER = {
+  specs: await withDb('volumes: ["data:/var/lib/postgresql/data"]'),
   services: [
-    service('db', { mounts: [mount('./wal')] }),
+    service('db', { mounts: [mount('./wal', ['h1'], true, '/var/lib/postgresql/wal')] }),
     service('web', { mounts: [mount('./media'), mount('./logs'), mount('./conf', ['h1'], false)] }),
     service('resizer', {
       mounts: [
@@ -58,7 +62,7 @@ const list = (settings = {}, cluster = {}, only?: Parameters<typeof listSources>
 }
 
 describe('what a backup has', () => {
-  test("is the project's dumps, volumes and writable paths, and no files of a service with a dump", () => {
+  test("is the project's dumps, volumes and writable paths, and no files of a database with a dump", () => {
     assert.deepEqual(list(), [
       'dump of db',
       'shop_cache',
@@ -102,8 +106,8 @@ describe('what a backup has', () => {
     const volumes = [...CLUSTER.volumes, volume('shop_lost', 'web', { state: 'lost' })]
     assert.equal(list({}, { volumes }).at(-1), 'no shop_lost: it is lost')
     assert.equal(
-      list({}, { volumes }, { services: ['web'], hasVolumes: true }).at(-1),
-      './media of web',
+      list({}, { volumes }, { dumps: [], sets: [], paths: ['./media'] }).at(-1),
+      './media of web,resizer',
     )
   })
 
@@ -119,12 +123,97 @@ describe('what a backup has', () => {
     assert.deepEqual(list({}, { services: [], sets: [], volumes: [] }), [])
   })
 
-  test('is, before a restore, only what that replaces', () => {
-    assert.deepEqual(list({}, {}, { services: ['db'], hasVolumes: true }), ['dump of db'])
-    assert.deepEqual(list({}, {}, { services: ['web'], hasVolumes: false }), [
-      './logs of web',
-      './media of web',
+  test('is, before a restore, what that replaces, whatever the file leaves out by now', () => {
+    const nothing = { dumps: [], sets: [], paths: [] }
+    assert.deepEqual(list({}, {}, { ...nothing, dumps: ['db'] }), ['dump of db'])
+    const sets = [
+      { services: ['web'], volumes: ['shop_uploads'] },
+      { services: ['db'], volumes: ['shop_data'] },
+    ]
+    for (const settings of [
+      { skipped: ['web'] },
+      { exclude: ['shop_cache', 'shop_uploads', './logs'] },
     ])
+      assert.deepEqual(list(settings, {}, { dumps: [], sets, paths: ['./logs', './wal'] }), [
+        'shop_data',
+        'shop_uploads',
+        './wal of db',
+        './logs of web',
+      ])
+    // An anonymous volume has another name once its replica was created anew.
+    assert.deepEqual(
+      list({}, {}, { ...nothing, sets: [{ services: ['web'], volumes: ['gone'] }] }),
+      ['shop_cache', 'shop_uploads'],
+    )
+  })
+})
+
+describe('the files of a service with a dump', () => {
+  const listFiles = async (keys: string, replaces?: string[], cluster = {}) =>
+    list(
+      { commands: { db: { dump: [], restore: [], replaces } } },
+      {
+        specs: await withDb(keys),
+        services: [service('db', { mounts: [mount('./media')] })],
+        volumes: [],
+        sets: [set(['shop/db'], 'shop_data', 'shop_files')],
+        ...cluster,
+      },
+    ).slice(1)
+
+  test('are stored too, unless they are in the usual folder of a database', async () => {
+    const all = ['shop_data', 'shop_files', './media of db']
+    assert.deepEqual(await listFiles('volumes: ["data:/db", "files:/uploads"]'), all)
+    assert.deepEqual(await listFiles('volumes: ["data:/var/lib", "files:/var/lib/mysql2"]'), all)
+    assert.deepEqual(
+      await listFiles('volumes: ["data:/var/lib/mysql", "files:/uploads"]'),
+      all.slice(1),
+    )
+    assert.deepEqual(
+      await listFiles(
+        'volumes: ["data:/db", "files:/uploads"], environment: { A: /uploads, PGDATA: /db/pg }',
+      ),
+      all.slice(1),
+    )
+  })
+
+  test('are those outside `replaces`, if the file has that', async () => {
+    const keys = 'volumes: ["data:/var/lib/mysql", "files:/db/files"]'
+    assert.deepEqual(await listFiles(keys, ['/db', '/mounted']), ['shop_data'])
+    assert.deepEqual(await listFiles(keys, []), ['shop_data', 'shop_files', './media of db'])
+  })
+
+  test('include an anonymous volume elsewhere', async () => {
+    const volumes = ['/var/lib/mysql', '/uploads'].map((target) => ({
+      name: target,
+      anonymous: { target },
+    }))
+    assert.deepEqual(
+      await listFiles('init: true', undefined, {
+        services: [service('db')],
+        sets: [{ ...set(['shop/db']), volumes }],
+      }),
+      ['/uploads'],
+    )
+  })
+
+  test('are a gap if members have a second volume, until `replaces` lists it', async () => {
+    const members = (...names: string[]) => ({
+      services: [service('db')],
+      sets: [],
+      volumes: names.map((name) => volume(name, 'db', { member: 1 })),
+    })
+    const [one, two] = ['"data:/db"', '"data:/db", "files:/uploads"'].map(
+      (mounts) => `volumes: [${mounts}], x-serfnode: { members: true }`,
+    ) as [string, string]
+    assert.deepEqual(await listFiles(one, undefined, members('shop_data.1')), [])
+    const both = members('shop_data.1', 'shop_files.1')
+    assert.equal((await listFiles(two, undefined, both)).length, 2)
+    assert.match(
+      (await listFiles(two, ['/db'], both)).join(),
+      /^no shop_files.1: members need [^:]*$/,
+    )
+    assert.deepEqual(await listFiles(two, ['/db', '/uploads'], both), [])
   })
 })
 

@@ -2,10 +2,14 @@ import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { requireHost } from '../../../connect/nodes/find-host.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { toServiceKey } from '../../../lib/replica-key.ts'
+import { shellQuote } from '../../../lib/strings.ts'
 import { type Backup, sizeOf } from '../../../operations/backup/backup-catalog.ts'
 import { openWorker, requireBackupSettings } from '../../../operations/backup/open-worker.ts'
-import { restoreBackup } from '../../../operations/backup/restore-backup.ts'
-import type { BackupRestoreRequest } from '../../../operations/backup/restore-steps.ts'
+import {
+  type BackupRestoreRequest,
+  openRestore,
+  restoreBackup,
+} from '../../../operations/backup/restore/restore-backup.ts'
 import {
   type ProjectOptions,
   requireProject,
@@ -13,6 +17,7 @@ import {
 } from '../../../operations/project/find-project.ts'
 import { askUnless } from '../../../operations/streams/confirm.ts'
 import { BACKUP_SERVICE } from '../../../spec/service/backup.ts'
+import { checkProjectName } from '../../../spec/service/schema.ts'
 import { formatSize } from '../../../spec/units.ts'
 import { formatUtc } from '../../../views/text/format.ts'
 import { argument, defineCommand, jsonOption, option } from '../../command.ts'
@@ -20,10 +25,19 @@ import { projectOptions } from '../../options/project.ts'
 import { type Column, renderTable } from '../../output/table.ts'
 import { runJobNow } from './jobs.ts'
 
-const describeKind = ({ kind, files, lacks, rehearsed }: Backup): string =>
+const describeKind = ({
+  kind,
+  files,
+  lacks,
+  rehearsed,
+  loaded = [],
+  has_failed_rehearsal,
+}: Backup): string =>
   [
     kind === 'undo' && `what a restore has replaced: ${Object.keys(files).join(', ')}`,
     lacks.length > 0 && `lacks data of ${lacks.join(', ')}`,
+    has_failed_rehearsal && 'has failed its rehearsal',
+    loaded.length > 0 && `a rehearsal has loaded ${loaded.join(', ')}`,
     rehearsed && 'was read back whole',
   ]
     .filter(Boolean)
@@ -88,30 +102,70 @@ export const backupNow = defineCommand<ProjectOptions & { detach?: boolean }>({
   },
 })
 
-export const backupRestore = defineCommand<
-  ProjectOptions & BackupRestoreRequest & { yes?: boolean }
->({
+type RestoreOptions = ProjectOptions &
+  Omit<BackupRestoreRequest, 'as' | 'flags'> & { as?: string; yes?: boolean }
+
+/** Advice that lacked one of these would act on another project. */
+const listProjectFlags = (options: ProjectOptions, as: string | undefined): string[] =>
+  Object.entries({
+    '-f': options.file,
+    '-p': options.projectName,
+    '--project-directory': options.projectDirectory,
+    '--env-file': options.envFile,
+    '--profile': options.profile,
+    '--as': as,
+  }).flatMap(([flag, values]) =>
+    [values ?? []].flat().map((value) => `${flag} ${shellQuote(value)}`),
+  )
+
+export const backupRestore = defineCommand<RestoreOptions>({
   summary: 'restore a project or a service from an off-site backup',
   description:
-    "Stops the services that write, saves their present data as another backup, restores, and starts them again. On a new cluster it needs only the project's folder, and comes before the first up. See docs/data/backups.md.",
+    "First loads the dumps into a scratch copy, while the site runs. Then stops the services that write, saves their present data as another backup, restores, runs the migrations, and starts them again. After a failure it puts the present data back. On a new cluster it needs only the project's folder, and comes before the first up. See docs/data/backups.md.",
   arguments: [argument('[service]', 'default: the whole project')],
   options: [
     option('--from <backup>', 'an id from serfnode backup ls; default: the newest'),
+    option('--as <project>', 'give the data to a project of this name, and leave this one alone'),
     option('--discard-current', 'do not save the present data first'),
+    option('--skip-rehearsal', 'do not load the dumps into a scratch copy first'),
     option('-y, --yes', 'do not ask before replacing data'),
     ...projectOptions(),
   ],
   examples: [
     ['serfnode backup restore', 'all data of the project, as of its newest backup'],
     ['serfnode backup restore db --from 3f9a1c2e', 'one service, from an earlier backup'],
+    ['serfnode backup restore db --as lookup', 'a second database with the data of last night'],
   ],
   runsIn: 'anywhere',
-  run: async ({ yes, service, from, discardCurrent = false, ...options }, context) => {
-    const project = await requireProject(options, context, 'backup restore', {
-      runsEnvCommand: true,
-    })
+  run: async (
+    { yes, service, from, as: name, discardCurrent, skipRehearsal, ...options },
+    context,
+  ) => {
+    const load = (projectName: string | undefined) =>
+      requireProject(
+        { ...options, ...(projectName && { projectName }) },
+        context,
+        'backup restore',
+        { runsEnvCommand: true },
+      )
+    const project = await load(undefined)
+    const as = name === undefined ? undefined : await load(checkProjectName(name))
+    const request = {
+      service,
+      from,
+      as,
+      discardCurrent,
+      skipRehearsal,
+      flags: listProjectFlags(options, name),
+    }
     const consent = askUnless(yes, `${commandPrefix(context)} ${context.argv.join(' ')}`, context)
-    await restoreBackup(project, { service, from, discardCurrent }, consent, context)
+    await restoreBackup(
+      project,
+      request,
+      await openRestore(project, request, context),
+      consent,
+      context,
+    )
     return 0
   },
 })

@@ -1,18 +1,22 @@
 // What a backup is to have. Pure.
 import { isInProject, splitServiceKey } from '../../../lib/replica-key.ts'
 import { BACKUP_SERVICE, type BackupSettings } from '../../../spec/service/backup.ts'
-import type { VolumeSet } from '../../../spec/service/volume-sets.ts'
+import type { SetVolume, VolumeSet } from '../../../spec/service/volume-sets.ts'
 import { shortVolumeName } from '../../../views/diagnosis/custody-notes.ts'
 import type { PlacementView } from '../../../views/placement-view.ts'
 import type { ServiceView } from '../../../views/service-view.ts'
+import type { Specs } from '../../up/adjust-specs.ts'
 import type { BackupGap } from '../backup-catalog.ts'
-import type { WorkerRequests } from '../worker-protocol.ts'
+import { findTarget, isDumped } from '../dumped-mounts.ts'
+import type { SaveRequest } from '../worker-protocol.ts'
 import { listWritablePaths, type WritablePath } from '../writable-paths.ts'
 
 type ClusterData = {
   volumes: PlacementView['volumes']
   services: readonly Pick<ServiceView, 'project' | 'name' | 'mounts'>[]
   sets: readonly VolumeSet[]
+  /** Of the project. */
+  specs: Specs
 }
 
 export type BackupSources = {
@@ -29,45 +33,63 @@ export const listOwners = ({ services }: Pick<VolumeSet, 'services'>): string[] 
 
 /** `only` limits it to what a restore replaces. */
 export const listSources = (
-  { project, commands, skipped, exclude }: BackupSettings,
-  { volumes = [], services, sets: allSets }: ClusterData,
-  only?: WorkerRequests['save'],
+  settings: BackupSettings,
+  { volumes = [], services, sets: allSets, specs }: ClusterData,
+  only?: SaveRequest,
 ): BackupSources => {
-  const isWanted = (name: string): boolean =>
-    name !== BACKUP_SERVICE && (only?.services.includes(name) ?? true)
-  const isCopied = (name: string): boolean =>
-    isWanted(name) && !skipped.includes(name) && !Object.hasOwn(commands, name)
+  const { project, commands, skipped, exclude } = settings
+  const isCopied = (service: string, target: string | undefined): boolean =>
+    service !== BACKUP_SERVICE &&
+    !skipped.includes(service) &&
+    !isDumped(target, specs[service], commands[service])
+  const isCopiedVolume = (service: string, { name, anonymous }: SetVolume): boolean =>
+    !exclude.includes(name) &&
+    isCopied(service, anonymous?.target ?? findTarget(name, specs[service]))
+  const listSets = (isWanted: (set: VolumeSet, volume: SetVolume) => boolean): VolumeSet[] =>
+    allSets
+      .filter((set) => set.services.some((key) => isInProject(key, project)))
+      .map((set) => ({ ...set, volumes: set.volumes.filter((volume) => isWanted(set, volume)) }))
+      .filter((set) => set.volumes.length > 0)
+  const isStored = (set: VolumeSet, volume: SetVolume): boolean =>
+    listOwners(set).some((owner) => isCopiedVolume(owner, volume))
   const own = services.filter((each) => each.project === project)
-  const sets = allSets
-    .filter(
-      (set) =>
-        set.services.some((key) => isInProject(key, project)) && listOwners(set).some(isCopied),
-    )
-    .map((set) => ({ ...set, volumes: set.volumes.filter(({ name }) => !exclude.includes(name)) }))
-    .filter((set) => set.volumes.length > 0)
+  if (only) {
+    // An anonymous volume may have another name by now.
+    const isReplaced = (set: VolumeSet, volume: SetVolume): boolean =>
+      only.sets.some(
+        (each) =>
+          each.volumes.includes(volume.name) ||
+          (listOwners(set).some((owner) => each.services.includes(owner)) && isStored(set, volume)),
+      )
+    const paths = listWritablePaths(own).filter(({ path }) => only.paths.includes(path))
+    return { dumps: [...only.dumps], sets: listSets(isReplaced), paths, gaps: [] }
+  }
+  const sets = listSets(isStored)
   const recorded = volumes.filter((each) => each.project === project)
   const gaps = recorded
-    .filter(({ name, service }) => isCopied(service) && !exclude.includes(name))
-    .filter(({ name }) => !sets.some((set) => set.volumes.some((each) => each.name === name)))
+    .filter(({ name, service }) => isCopiedVolume(service, { name }))
+    .filter(({ name }) => !allSets.some((set) => set.volumes.some((each) => each.name === name)))
     .map(({ name, service, state, member }) => ({
       services: [service],
       what: shortVolumeName(name),
       reason:
         state === 'lost'
           ? 'it is lost'
-          : `${member ? 'members need' : 'with mode: global, it needs'} x-serfnode.backup with dump and restore, or false`,
+          : `${member ? 'members need' : 'with mode: global, it needs'} x-serfnode.backup with a dump that replaces it, or false`,
     }))
-  const included = own.map((each) => ({
-    ...each,
-    mounts: each.mounts?.filter(({ source, path = source }) => !exclude.includes(path)),
+  const included = own.map(({ name, mounts }) => ({
+    name,
+    mounts: mounts?.filter(
+      ({ source, target, path = source }) => !exclude.includes(path) && isCopied(name, target),
+    ),
   }))
   // A database that is down still has its volumes. Without its dump, the backup is partial.
   const hasData = (name: string): boolean =>
     own.some((each) => each.name === name) || recorded.some(({ service }) => service === name)
   return {
-    dumps: Object.keys(commands).filter((name) => isWanted(name) && hasData(name)),
-    sets: only?.hasVolumes === false ? [] : sets,
-    paths: listWritablePaths(included.filter(({ name }) => isCopied(name))),
-    gaps: only ? [] : [...new Map(gaps.map((gap) => [gap.what, gap])).values()],
+    dumps: Object.keys(commands).filter(hasData),
+    sets,
+    paths: listWritablePaths(included),
+    gaps: [...new Map(gaps.map((gap) => [gap.what, gap])).values()],
   }
 }

@@ -33,13 +33,7 @@ export const replaceData = async (
     context.err.line(printable(`restored ${what}`))
   }
   for (const path of paths) await replace(path.entry, replacePath(path, context))
-  for (const part of dumps) {
-    const [service = ''] = part.services
-    await replace(
-      `the dump of ${service}`,
-      loadDump(service, readPart(part, 'restored', context), context),
-    )
-  }
+  for (const part of dumps) await replace(`the dump of ${part.services}`, loadDump(part, context))
 }
 
 /** The archive is first unpacked into a volume, where its entries can reach nothing else. */

@@ -3,6 +3,7 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { Readable } from 'node:stream'
+import { CommandError } from '../../../lib/command-error.ts'
 import { describeError } from '../../../lib/errors.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { deadlineSignal } from '../../../lib/time.ts'
@@ -12,13 +13,17 @@ import { formatError } from '../../format-error.ts'
 import { importFrom } from '../../volumes/archives/import-archive.ts'
 import { createTarReader } from '../../volumes/archives/tar-reader.ts'
 import { listBackups } from '../backup-catalog.ts'
+import { loadScratchCopy } from '../scratch/scratch-copy.ts'
 import { SECRETS_FOLDER } from '../worker-container.ts'
 import type { WorkerAction, WorkerLine, WorkerMessage, WorkerRequests } from '../worker-protocol.ts'
+import { createJobActions, findBackupJob } from './job-actions.ts'
 import { replaceData } from './replace-data.ts'
+import { prepareRepository } from './repository.ts'
 import { openRestic } from './restic.ts'
-import { findBackupJob, readIndex, runScheduledBackup } from './scheduled-backup.ts'
+import { runScheduledBackup } from './scheduled-backup.ts'
+import { createScratchActions } from './scratch-actions.ts'
 import { storeBackup } from './store-backup.ts'
-import { readPart, verifyParts } from './verify-parts.ts'
+import { readIndex, readPart, verifyParts } from './verify-parts.ts'
 import type { WorkerContext } from './worker-context.ts'
 
 const ACTIONS: {
@@ -30,8 +35,12 @@ const ACTIONS: {
   list: async (_, { restic }) => listBackups(await restic.list()),
   index: ({ backup }, { restic }) => readIndex(restic, backup.snapshot),
   verify: ({ parts }, context) => verifyParts(parts, context),
-  save: async (only, context) =>
-    storeBackup({ series: (await findBackupJob(context))?.series ?? 'none', only }, context),
+  store: async (only, context) => {
+    await prepareRepository(context, { creates: false })
+    return storeBackup({ series: (await findBackupJob(context))?.series ?? 'none', only }, context)
+  },
+  copy: (request, context) =>
+    loadScratchCopy(request, context.settings, createScratchActions(context)),
   importVolumes: ({ part, ...options }, context) =>
     // The user has agreed to the whole restore.
     importFrom(
@@ -65,7 +74,8 @@ export const runWorker = (
 const runJob = async (file: string, context: StreamingContext): Promise<number> => {
   try {
     const settings = parseBackupSettings(JSON.parse(await readFile(file, 'utf8')))
-    context.err.line(await runScheduledBackup(await openContext(settings, context)))
+    const actions = createJobActions(await openContext(settings, context))
+    context.err.line(await runScheduledBackup(settings, actions))
     return 0
   } catch (error) {
     context.err.line(printable(describeError(error)))
@@ -85,6 +95,8 @@ const answerRequest = async (context: StreamingContext): Promise<number> => {
   // Its sender has this engine's socket too, so the request needs no more than this.
   const { action, request, settings, prefix }: WorkerMessage = JSON.parse(first)
   try {
+    if (!Object.hasOwn(ACTIONS, action))
+      throw new CommandError('conflict', 'this command is older than the host; update it')
     const signal = AbortSignal.any([context.signal, gone.signal])
     const own = { ...context, engine: { prefix }, out: err, err, signal }
     const result = await ACTIONS[action](

@@ -1,52 +1,91 @@
 // One run of the job: a backup, its rehearsal if one is due, and then retention.
-import { requireHost } from '../../../connect/nodes/find-host.ts'
 import { CommandError } from '../../../lib/command-error.ts'
-import { BACKUP_SERVICE } from '../../../spec/service/backup.ts'
+import { stableHash } from '../../../lib/hash.ts'
+import type { BackupSettings } from '../../../spec/service/backup.ts'
+import type { ServiceSpec } from '../../../spec/service/service-spec.ts'
 import type { JobView } from '../../../views/policy-views.ts'
+import type { Specs } from '../../up/adjust-specs.ts'
 import {
+  type BackupPart,
   describeGaps,
+  FAILURE_FILE,
   fileOf,
-  INDEX_FILE,
-  listBackups,
-  parseIndex,
   REHEARSAL_FILE,
   type ResticSnapshot,
   readTag,
   toTags,
 } from '../backup-catalog.ts'
+import { listLoadable, nameScratchCopy, type ScratchRequest } from '../scratch/scratch-copy.ts'
+import { NoRoomError } from '../scratch/scratch-room.ts'
 import type { StoredBackup } from '../worker-protocol.ts'
-import { applyRetention, prepareRepository } from './repository.ts'
-import type { Restic } from './restic.ts'
-import { storeBackup } from './store-backup.ts'
-import { verifyParts } from './verify-parts.ts'
-import type { WorkerContext } from './worker-context.ts'
+import { type Contents, listLacking } from './database-contents.ts'
 
-export const findBackupJob = async (context: WorkerContext): Promise<JobView['backup']> =>
-  (await (await requireHost(context)).hosts()).jobs?.find(
-    ({ project, service }) => project === context.settings.project && service === BACKUP_SERVICE,
-  )?.backup
-
-export const readIndex = async (restic: Restic, snapshot: string) =>
-  parseIndex(await restic.run(['dump', '--no-lock', '--no-cache', snapshot, `/${INDEX_FILE}`]))
+export type JobActions = {
+  observe(): Promise<{ job: JobView['backup']; specs: Specs }>
+  /** Resolves to the earlier snapshots. */
+  prepare(): Promise<readonly ResticSnapshot[]>
+  store(series: string): Promise<StoredBackup>
+  /** From the storage. */
+  readParts(id: string): Promise<readonly BackupPart[]>
+  verify(parts: readonly BackupPart[]): Promise<void>
+  loadCopy(request: ScratchRequest, inspect: () => Promise<void>): Promise<void>
+  readContents(project: string, service: string, spec: ServiceSpec | undefined): Promise<Contents>
+  /** Stores a snapshot that says something about a backup. */
+  note(file: string, tags: readonly string[]): Promise<void>
+  applyRetention(id: string, series: string): Promise<void>
+}
 
 /** Resolves to its last line. Throws unless a complete backup was stored and all went well. */
-export const runScheduledBackup = async (context: WorkerContext): Promise<string> => {
-  const { settings } = context
-  const job = await findBackupJob(context)
+export const runScheduledBackup = async (
+  settings: BackupSettings,
+  actions: JobActions,
+): Promise<string> => {
+  const { project, commands } = settings
+  const { job, specs } = await actions.observe()
   if (!job) throw new CommandError('failed', 'the node does not know this job')
   const { series } = job
-  const earlier = await prepareRepository(context, { creates: true })
+  const earlier = (await actions.prepare()).filter((each) => readTag(each, 'series') === series)
+  const setup = stableHash(
+    Object.entries(commands).map(([service, own]) => [service, own, specs[service]?.image_mark]),
+  )
+  const isDue = isRehearsalDue(earlier, setup, settings.rehearse, Date.now())
+  const before = new Map<string, Contents | undefined>()
+  // As during an election. The look after the dump then counts alone.
+  for (const service of isDue ? Object.keys(commands) : [])
+    before.set(
+      service,
+      await actions.readContents(project, service, specs[service]).catch(() => undefined),
+    )
 
-  const isOwn = (snapshot: ResticSnapshot): boolean => readTag(snapshot, 'series') === series
-  const hasLostEarlier = job.last_good !== undefined && !earlier.some(isOwn)
-  const stored = await storeBackup({ series }, context)
-  const id = requireCompleteBackup(stored, { project: settings.project, hasLostEarlier })
+  const hasLostEarlier = job.last_good !== undefined && earlier.length === 0
+  const id = requireCompleteBackup(await actions.store(series), { project, hasLostEarlier })
+  const tags = toTags({ project, series, id })
+  // Until it succeeds, it stays due, and so no old backup is removed.
+  const loaded = isDue
+    ? await rehearse(id, { settings, specs, before }, actions).catch(async (cause: unknown) => {
+        if (cause instanceof NoRoomError)
+          throw new CommandError('failed', `backup ${id} is stored, but not rehearsed`, { cause })
+        await Promise.allSettled([actions.note(FAILURE_FILE, tags)])
+        throw new CommandError('failed', `backup ${id} has failed its rehearsal`, { cause })
+      })
+    : undefined
+  const facts = [`setup=${setup}`, ...(loaded ?? []).map((service) => `loaded=${service}`)]
+  if (loaded) await actions.note(REHEARSAL_FILE, [...tags, ...facts])
+  await actions.applyRetention(id, series)
+  return `backup ${id} is complete${loaded ? ', and was read back whole' : ''}`
+}
 
-  const rehearsal = earlier.findLast((each) => isOwn(each) && fileOf(each) === REHEARSAL_FILE)
-  const isDue = !rehearsal || Math.abs(Date.now() - Date.parse(rehearsal.time)) >= settings.rehearse
-  if (isDue) await rehearse(id, series, context)
-  await applyRetention(id, series, context)
-  return `backup ${id} is complete${isDue ? ', and was read back whole' : ''}`
+/** `setup` stands for the images and the commands that make and load the dumps. */
+export const isRehearsalDue = (
+  snapshots: readonly ResticSnapshot[],
+  setup: string,
+  everyMs: number,
+  now: number,
+): boolean => {
+  const last = snapshots.findLast((each) => [REHEARSAL_FILE, FAILURE_FILE].includes(fileOf(each)))
+  return (
+    !last || readTag(last, 'setup') !== setup || Math.abs(now - Date.parse(last.time)) >= everyMs
+  )
 }
 
 /** Returns its id. A loss is reported whatever else is wrong: the next run would no longer notice it. */
@@ -66,13 +105,36 @@ export const requireCompleteBackup = (
   return id
 }
 
-/** Until it succeeds, it stays due, and so no old backup is removed. */
-const rehearse = async (id: string, series: string, context: WorkerContext): Promise<void> => {
-  const { restic, settings } = context
-  const backup = listBackups(await restic.list()).find((each) => each.id === id)
-  if (!backup) throw new CommandError('failed', `the repository has lost the new backup ${id}`)
-  await verifyParts((await readIndex(restic, backup.snapshot)).parts, context)
-  await restic.store(REHEARSAL_FILE, toTags({ project: settings.project, series, id }), [
-    Buffer.from(`${id}\n`),
-  ])
+type Rehearsed = {
+  settings: BackupSettings
+  specs: Specs
+  before: ReadonlyMap<string, Contents | undefined>
+}
+
+/** Resolves to the services whose dumps it has loaded. */
+const rehearse = async (
+  id: string,
+  { settings, specs, before }: Rehearsed,
+  actions: JobActions,
+): Promise<string[]> => {
+  const { project, commands } = settings
+  const parts = await actions.readParts(id)
+  const services = listLoadable(parts, settings)
+  await actions.verify(parts.filter((part) => listLoadable([part], settings).length === 0))
+  if (services.length === 0) return []
+  const name = nameScratchCopy(project, 'rehearsal')
+  await actions.loadCopy({ name, services, parts }, async () => {
+    for (const service of services) {
+      const after = await actions.readContents(project, service, specs[service])
+      const copy = await actions.readContents(name, service, specs[service])
+      const contents = { before: before.get(service) ?? after, after, copy }
+      const lacking = listLacking(contents, commands[service]?.omits)
+      if (lacking.length > 0)
+        throw new CommandError(
+          'failed',
+          `the dump of ${service} loads, but lacks the data of ${lacking.join(', ')}; correct its command, or list that in omits`,
+        )
+    }
+  })
+  return services
 }

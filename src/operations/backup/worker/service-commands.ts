@@ -3,14 +3,22 @@ import { Readable } from 'node:stream'
 import { finished } from 'node:stream/promises'
 import { describeUnreachable, isHostReachable } from '../../../connect/engine/host-engines.ts'
 import { CommandError } from '../../../lib/command-error.ts'
+import { pollUntil } from '../../../lib/time.ts'
 import { readStdout } from '../../../runtime/attached-helper.ts'
 import { readOutputTail } from '../../../runtime/hooks/hook-error.ts'
+import { tcpPorts } from '../../../spec/compose/networks/ports.ts'
 import { listEngineContainers } from '../../containers/project-containers.ts'
 import { findHostView, openHostAccess, openVolumeCluster } from '../../volumes/host-access.ts'
+import type { BackupPart } from '../backup-catalog.ts'
+import { readPart } from './verify-parts.ts'
 import type { WorkerContext } from './worker-context.ts'
 
+/** Several times what the recipes need to have a new primary. */
+export const ELECTION_MS = 120_000
+const FIRST_START_MS = 120_000
+
 /** The primary, or else the first replica that is ready. */
-const findContainer = async (service: string, context: WorkerContext) => {
+export const findContainer = async (service: string, context: WorkerContext) => {
   const { project } = context.settings
   const cluster = await openVolumeCluster(context)
   const own = cluster.placement.replicas.filter(
@@ -60,13 +68,37 @@ export async function* readDump(service: string, context: WorkerContext): AsyncG
   if (isEmpty) throw new CommandError('failed', 'the dump command has printed nothing')
 }
 
-export const loadDump = async (
-  service: string,
-  dump: AsyncIterable<Uint8Array>,
-  context: WorkerContext,
-): Promise<void> => {
-  const { docker, containerId } = await findContainer(service, context)
-  const stdin = Readable.from(dump, { objectMode: false })
+/** A database that has just started is not always ready to take a dump when its replica is. */
+const awaitDatabase = async (service: string, context: WorkerContext) => {
+  const polling = { timeoutMs: ELECTION_MS, intervalMs: 1_000, signal: context.signal }
+  const found = await pollUntil(
+    () => findContainer(service, context).catch(() => undefined),
+    polling,
+  )
+  const container = found ?? (await findContainer(service, context))
+  const { docker, containerId } = container
+  const { State, Config } = await docker.inspectContainer(containerId)
+  const ports = State.Health ? [] : tcpPorts(Object.keys(Config.ExposedPorts ?? {}))
+  const timeoutMs = Math.min(
+    FIRST_START_MS,
+    Date.parse(State.StartedAt) + FIRST_START_MS - Date.now(),
+  )
+  const cmd = ['cat', '/proc/net/tcp', '/proc/net/tcp6']
+  const isOpen = async () => listensOn((await docker.exec(containerId, { cmd })).stdout, ports)
+  if (ports.length > 0) await pollUntil(isOpen, { ...polling, timeoutMs })
+  return container
+}
+
+/** By the kernel's table of sockets. The server of an image's first start listens at most on loopback. */
+export const listensOn = (table: string, ports: readonly number[]): boolean =>
+  [...table.matchAll(/^ *\d+: 0+:(\w{4}) \S+ 0A /gm)].some(([, port = '']) =>
+    ports.includes(Number.parseInt(port, 16)),
+  )
+
+export const loadDump = async (part: BackupPart, context: WorkerContext): Promise<void> => {
+  const [service = ''] = part.services
+  const { docker, containerId } = await awaitDatabase(service, context)
+  const stdin = Readable.from(readPart(part, 'loaded', context), { objectMode: false })
   const sent = finished(stdin).then(
     () => undefined,
     (error: unknown) => error,
@@ -79,6 +111,7 @@ export const loadDump = async (
       signal: context.signal,
     })
     const lines = await readOutputTail(output)
+    context.signal.throwIfAborted()
     const code = await exitCode()
     if (stdin.errored) throw stdin.errored
     if (code !== 0)

@@ -1,9 +1,7 @@
 // Stores one backup. Data that cannot be read leaves a gap; a failure of the repository ends the backup.
 import { randomBytes } from 'node:crypto'
 import { CommandError } from '../../../lib/command-error.ts'
-import { describeError } from '../../../lib/errors.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
-import { pause } from '../../../lib/time.ts'
 import { readFolderKind } from '../../../runtime/volumes/copies/read-folder.ts'
 import { formatSize } from '../../../spec/units.ts'
 import { listVolumes } from '../../../views/diagnosis/custody-notes.ts'
@@ -21,38 +19,38 @@ import {
   INDEX_FILE,
   toTags,
 } from '../backup-catalog.ts'
-import type { StoredBackup, WorkerRequests } from '../worker-protocol.ts'
+import { readDeployedSpecs, selectSpecs } from '../deployed-specs.ts'
+import type { SaveRequest, StoredBackup } from '../worker-protocol.ts'
 import type { WritablePath } from '../writable-paths.ts'
 import { listOwners, listSources } from './list-sources.ts'
-import { ResticError } from './restic.ts'
-import { readDump } from './service-commands.ts'
+import { ELECTION_MS, readDump } from './service-commands.ts'
+import { tryAgain } from './try-again.ts'
 import type { WorkerContext } from './worker-context.ts'
 
-/** Long enough for the hosts to notice that one of them has died. */
-const RETRY_AFTER_MS = 15_000
-
 /** `only` makes it the backup that undoes a restore of these services. */
-type BackupRequest = { series: string; only?: WorkerRequests['save'] }
+type BackupRequest = { series: string; only?: SaveRequest }
 
 type Store = (
   file: string,
   source: AsyncIterable<Uint8Array>,
 ) => Promise<{ file: string; snapshot: string; bytes: number }>
 
-type Found = { parts: BackupPart[]; missing: BackupGap[] }
+type Found = Pick<BackupIndex, 'parts' | 'missing'>
 
 export const storeBackup = async (
   { series, only }: BackupRequest,
   context: WorkerContext,
 ): Promise<StoredBackup> => {
   const { settings, restic, err } = context
-  const id = randomBytes(4).toString('hex')
+  const began = new Date().toISOString()
+  const id = only?.into?.id ?? randomBytes(4).toString('hex')
   const tags = toTags({ project: settings.project, series, id })
   const store: Store = async (file, source) => {
     const { sentBytes, ...stored } = await restic.store(
       file,
       tags,
       withProgress(source, `${file}: read`, context),
+      { waitsForLock: !only?.isTrial },
     )
     err.line(
       printable(
@@ -62,8 +60,9 @@ export const storeBackup = async (
     return { file, ...stored }
   }
   // Dumps go first, so that the backup has each upload that a row refers to.
-  const found: Found[] = []
-  for (const service of (await observe(only, context)).dumps) {
+  const found: Found[] = only?.into ? [only.into] : []
+  const { dumps, specs } = await observe(only, context)
+  for (const service of dumps) {
     const dump = async (): Promise<Found> => ({
       parts: [
         {
@@ -75,7 +74,8 @@ export const storeBackup = async (
       missing: [],
     })
     const gap = { services: [service], what: 'the dump' }
-    found.push(await tryTwice(dump, (reason) => [{ ...gap, reason }], context))
+    const patienceMs = specs[service]?.primary || specs[service]?.members ? ELECTION_MS : 0
+    found.push(await tryAgain(dump, (reason) => [{ ...gap, reason }], context, patienceMs))
   }
   let attempted: Omit<BackupGap, 'reason'>[] = []
   const copy = async (): Promise<Found> => {
@@ -88,18 +88,19 @@ export const storeBackup = async (
     return storeFiles(sources, store, context)
   }
   found.push(
-    await tryTwice(copy, (reason) => attempted.map((gap) => ({ reason, ...gap })), context),
+    await tryAgain(copy, (reason) => attempted.map((gap) => ({ reason, ...gap })), context),
   )
 
   const index: BackupIndex = {
     version: 1,
     parts: found.flatMap(({ parts }) => parts),
     missing: found.flatMap(({ missing }) => missing),
+    ...(only?.stopped && { stopped: only.stopped }),
   }
-  if (index.parts.length === 0) return index
+  if (index.parts.length === 0 || only?.isTrial) return index
   const lacks = [...new Set(index.missing.flatMap(({ services }) => services))]
   const kind = only ? 'undo' : lacks.length > 0 ? 'partial' : 'complete'
-  const summary = [`kind=${kind}`, ...lacks.map((service) => `lacks=${service}`)]
+  const summary = [`kind=${kind}`, `began=${began}`, ...lacks.map((service) => `lacks=${service}`)]
   await restic.store(
     INDEX_FILE,
     [...tags, ...summary],
@@ -110,40 +111,20 @@ export const storeBackup = async (
 
 const observe = async (only: BackupRequest['only'], context: WorkerContext) => {
   const cluster = await openVolumeCluster(context)
-  const [{ sets, architectures }, services] = await Promise.all([
+  const [{ sets, architectures }, services, deployed] = await Promise.all([
     readVolumeSets(cluster),
     cluster.local.services(),
+    readDeployedSpecs(cluster.local),
   ])
-  const data = { volumes: cluster.placement.volumes, services, sets }
+  const specs = selectSpecs(deployed, context.settings.project)
+  const data = { volumes: cluster.placement.volumes, services, sets, specs }
   return {
     ...listSources(context.settings, data, only),
+    specs,
     cluster,
     architectures,
     isUndo: only !== undefined,
   }
-}
-
-/** Throws if there is nothing to blame, so that no failure can pass for a complete backup. */
-const tryTwice = async (
-  attempt: () => Promise<Found>,
-  toGaps: (reason: string) => BackupGap[],
-  { err, signal }: WorkerContext,
-): Promise<Found> => {
-  const explain = (error: unknown): string => {
-    if (error instanceof ResticError || signal.aborted) throw error
-    return describeError(error)
-  }
-  try {
-    return await attempt()
-  } catch (error) {
-    err.line(printable(`${explain(error)}; trying once more`))
-    await pause(RETRY_AFTER_MS, signal)
-  }
-  return attempt().catch((error: unknown) => {
-    const missing = toGaps(explain(error))
-    if (missing.length === 0) throw error
-    return { parts: [], missing }
-  })
 }
 
 const describeSet = (
@@ -194,7 +175,7 @@ const inspectSources = async (
   for (const path of sources.paths)
     await onHost(path.host, describePath(path), async ({ access, volumes }) => {
       const kind = await readFolderKind(access, path.source, [], signal)
-      if (isUndo && (kind === 'missing' || kind === 'empty')) return
+      if (isUndo && kind === 'missing') return
       if (kind === 'missing') throw new CommandError('not-found', `it is gone from ${access.name}`)
       if (kind === 'special') return
       const entry = kind === 'file' ? path.source : `${path.source}/`

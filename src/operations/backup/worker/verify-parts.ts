@@ -7,8 +7,12 @@ import {
   damagedError,
   requireWholeTar,
 } from '../../volumes/archives/tar-reader.ts'
-import type { BackupPart } from '../backup-catalog.ts'
+import { type BackupIndex, type BackupPart, INDEX_FILE, parseIndex } from '../backup-catalog.ts'
+import type { Restic } from './restic.ts'
 import type { WorkerContext } from './worker-context.ts'
+
+export const readIndex = async (restic: Restic, snapshot: string): Promise<BackupIndex> =>
+  parseIndex(await restic.run(['dump', '--no-lock', '--no-cache', snapshot, `/${INDEX_FILE}`]))
 
 /** Throws at its end unless the part has the size that its index gives. */
 export async function* readPart(

@@ -31,6 +31,10 @@ export type RestoreOptions = {
   name: string
   as?: string | undefined
   on?: string | undefined
+  /** In place of `name`: the sets of these services. */
+  services?: readonly string[] | undefined
+  /** With `as`: a volume that is external or has a fixed name gets a name in that project too. */
+  ownsAll?: boolean | undefined
   /** That of the current folder. */
   project?: RestoredProject | undefined
 }
@@ -39,14 +43,17 @@ export type RestoreOptions = {
 export const planRestore = (
   manifest: ArchiveManifest,
   existing: readonly VolumeSet[],
-  { name, on, as: target = manifest.project, project }: RestoreOptions,
+  { name, on, services: only, ownsAll, as: target = manifest.project, project }: RestoreOptions,
 ): RestoredSet[] => {
   const file = project && [manifest.project, target].includes(project.name) ? project : undefined
   const own = existing.filter(({ services }) => services.some((key) => isInProject(key, target)))
   const restored = new Map<VolumeSet | ArchivedSet, RestoredSet>()
-  for (const archived of selectSets(manifest, name)) {
+  const isListed = (key: string) => only?.includes(splitServiceKey(key)[1])
+  const listed = only && manifest.sets.filter(({ services }) => services.some(isListed))
+  for (const archived of listed ?? selectSets(manifest, name)) {
     const volumes = archived.volumes.map((each) => {
-      const volume = target === manifest.project ? each : rename(each, manifest.project, target)
+      const volume =
+        target === manifest.project ? each : rename(each, manifest.project, target, ownsAll)
       return { ...volume, name: findCounterpart(volume, own) ?? volume.name, source: each.name }
     })
     // The services may have been regrouped since. A volume that the cluster lacks stays with its set.
@@ -98,13 +105,22 @@ const selectSets = ({ project, sets }: ArchiveManifest, name: string): ArchivedS
   })
 }
 
-const rename = (volume: ArchivedVolume, from: string, to: string): ArchivedVolume => {
+/** Its key in the Compose file. An external volume has no label that tells it. */
+export const toVolumeKey = (name: string, labels: Readonly<Record<string, string>> = {}): string =>
+  labels[VOLUME_LABEL] ?? name
+
+const rename = (
+  volume: ArchivedVolume,
+  from: string,
+  to: string,
+  ownsAll = false,
+): ArchivedVolume => {
   const { name, anonymous, labels } = volume
   const service = toServiceKey(to, splitServiceKey(volume.service ?? '')[1])
   if (anonymous)
     return { ...volume, service, name: createHash('sha256').update(`${to} ${name}`).digest('hex') }
-  const key = labels[VOLUME_LABEL]
-  if (name === `${from}_${key}`)
+  const key = toVolumeKey(name, labels)
+  if (ownsAll || name === `${from}_${key}`)
     return { name: `${to}_${key}`, service, labels: { ...labels, [PROJECT_LABEL]: to } }
   throw new CommandError(
     'conflict',

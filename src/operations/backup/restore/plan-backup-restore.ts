@@ -1,28 +1,29 @@
-// What a restore replaces, and which services must not run meanwhile. Pure.
+// What a restore replaces, and which services it has to create or start for that. Pure.
 
-import { describeUnreachable, isHostReachable } from '../../connect/engine/host-engines.ts'
-import { CommandError } from '../../lib/command-error.ts'
-import { shellQuote } from '../../lib/strings.ts'
-import type { BackupSettings } from '../../spec/service/backup.ts'
-import { shortVolumeName } from '../../views/diagnosis/custody-notes.ts'
-import type { PlacementView } from '../../views/placement-view.ts'
-import type { ServiceView } from '../../views/service-view.ts'
-import { dependsOn } from '../lifecycle/service-graph.ts'
-import { unique } from '../mounts/path-facts.ts'
-import type { BackupIndex, BackupPart } from './backup-catalog.ts'
-import type { PathRestore } from './worker-protocol.ts'
-import { listWritablePaths } from './writable-paths.ts'
+import { describeUnreachable, isHostReachable } from '../../../connect/engine/host-engines.ts'
+import { CommandError } from '../../../lib/command-error.ts'
+import { shellQuote } from '../../../lib/strings.ts'
+import type { BackupSettings } from '../../../spec/service/backup.ts'
+import { shortVolumeName } from '../../../views/diagnosis/custody-notes.ts'
+import type { PlacementView } from '../../../views/placement-view.ts'
+import type { ServiceView } from '../../../views/service-view.ts'
+import { unique } from '../../mounts/path-facts.ts'
+import type { BackupIndex, BackupPart } from '../backup-catalog.ts'
+import type { DeployedSpecs } from '../deployed-specs.ts'
+import type { PathRestore, SaveRequest } from '../worker-protocol.ts'
+import { listWritablePaths } from '../writable-paths.ts'
 
 type PathPart = BackupPart & { type: 'path' }
 
 export type BackupRestorePlan = {
   volumes: BackupPart | undefined
+  /** Those of `volumes` that are restored. */
+  sets: SaveRequest['sets']
   paths: PathPart[]
   dumps: BackupPart[]
-  /** Whose data is replaced. */
-  services: string[]
-  /** The services that are stopped meanwhile. */
-  stopped: string[]
+  /** Whose volumes or paths are replaced. */
+  withFiles: string[]
+  dumped: string[]
   /** The services that have no place for their mounted paths yet, and so are created. */
   created: string[]
   /** The services that do not run, and are started to take their dumps. */
@@ -31,16 +32,18 @@ export type BackupRestorePlan = {
   items: string[]
 }
 
-type RestoredCluster = Pick<PlacementView, 'hosts'> & {
-  /** The project's services. */
-  deployed: readonly Pick<ServiceView, 'project' | 'name' | 'needs' | 'ready' | 'mounts'>[]
+export type RestoredCluster = Pick<PlacementView, 'hosts' | 'replicas'> & {
+  /** The project's services, without the job of its backups. */
+  deployed: readonly Pick<ServiceView, 'name' | 'ready' | 'state' | 'mounts'>[]
+  /** Of all projects. */
+  specs: DeployedSpecs
 }
 
 /** Throws CommandError. */
 export const planBackupRestore = (
   { parts }: BackupIndex,
   service: string | undefined,
-  { project, commands }: Pick<BackupSettings, 'project' | 'commands'>,
+  { commands }: Pick<BackupSettings, 'commands'>,
   { deployed, hosts }: RestoredCluster,
 ): BackupRestorePlan => {
   const isWanted = ({ services }: { services: readonly string[] }): boolean =>
@@ -65,11 +68,6 @@ export const planBackupRestore = (
       },
     )
   const withFiles = unique([...sets, ...paths].flatMap(({ services }) => services))
-  const databases = Object.keys(commands)
-  const isNeeded = (name: string): boolean =>
-    databases.some((each) =>
-      dependsOn({ project, service: each }, { project, service: name }, deployed),
-    )
   const places = listWritablePaths(deployed).filter(({ path }) =>
     paths.some((part) => part.path === path),
   )
@@ -93,17 +91,13 @@ export const planBackupRestore = (
     places.some(
       (place) => place.services.includes(name) && hosts.some(({ id }) => id === place.host),
     )
-  // Any service may write to a database, with or without `depends_on`.
-  const stopsAll = service === undefined || dumps.length > 0
   return {
     volumes,
+    sets,
     paths,
     dumps,
-    services: unique([...withFiles, ...dumped]),
-    stopped: deployed
-      .map(({ name }) => name)
-      .filter((name) => !databases.includes(name))
-      .filter((name) => withFiles.includes(name) || (stopsAll && !isNeeded(name))),
+    withFiles,
+    dumped,
     created: unique(paths.flatMap(({ services }) => services)).filter((name) => !hasPlace(name)),
     started: dumped.filter(
       (name) => !deployed.some((each) => each.name === name && each.ready > 0),
@@ -119,8 +113,7 @@ export const planBackupRestore = (
 /** Where the deployed services have each path now. The backup itself never names a place to write to. */
 export const locatePaths = (
   parts: readonly PathPart[],
-  deployed: readonly ServiceView[],
-  { hosts }: Pick<PlacementView, 'hosts'>,
+  { deployed, hosts }: RestoredCluster,
 ): PathRestore[] => {
   const nameOf = (id: string): string => hosts.find((host) => host.id === id)?.name ?? id
   const current = listWritablePaths(deployed)

@@ -1,8 +1,8 @@
 // Which backup a restore takes. Where the newest may not be the right one, the user has to choose. Pure.
-import { CommandError } from '../../lib/command-error.ts'
-import { formatSize } from '../../spec/units.ts'
-import { formatUtc } from '../../views/text/format.ts'
-import { type Backup, sizeOf } from './backup-catalog.ts'
+import { CommandError } from '../../../lib/command-error.ts'
+import { formatSize } from '../../../spec/units.ts'
+import { formatUtc } from '../../../views/text/format.ts'
+import { type Backup, sizeOf } from '../backup-catalog.ts'
 
 export type RestoreScope = { service?: string | undefined; from?: string | undefined }
 

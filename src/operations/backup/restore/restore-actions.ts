@@ -1,0 +1,113 @@
+// What a restore does to the services. Its steps are those of `up`, `stop`, `scale` and `start`.
+import type { HostClient } from '../../../connect/api/host-client.ts'
+import { projectOfKey, splitServiceKey, toServiceKey } from '../../../lib/replica-key.ts'
+import { createProgress } from '../../../lib/terminal/progress.ts'
+import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
+import { BACKUP_SERVICE } from '../../../spec/service/backup.ts'
+import type { OperationContext } from '../../context.ts'
+import { removeServices } from '../../down/remove-services.ts'
+import { awaitCluster } from '../../hosts/await-cluster.ts'
+import { assertNoProblems, openReplicaControl } from '../../lifecycle/replica-control.ts'
+import { isJob, isRunning, type ReplicaTarget, targetName } from '../../lifecycle/replica-target.ts'
+import { dependsOn, inStartOrder } from '../../lifecycle/service-graph.ts'
+import { startReplicas } from '../../lifecycle/start-replicas.ts'
+import { stopReplicas } from '../../lifecycle/stop-replicas.ts'
+import type { UpOptions } from '../../up/options.ts'
+import { upProject } from '../../up/up-project.ts'
+import { deploySpecs } from '../deploy-specs.ts'
+import { readDeployedSpecs } from '../deployed-specs.ts'
+import type { BackupWorker } from '../open-worker.ts'
+import type { RestoreActions } from './restore-steps.ts'
+
+const keyOf = ({ project, service }: ReplicaTarget): string => toServiceKey(project, service)
+
+const toServiceName = (key: string) => ({
+  project: projectOfKey(key),
+  service: splitServiceKey(key)[1],
+})
+
+export const createRestoreActions = (
+  project: LoadedProject,
+  host: HostClient,
+  worker: BackupWorker,
+  context: OperationContext,
+): RestoreActions => {
+  const listDeployed = async () =>
+    (await host.services()).filter(
+      (each) => each.project === project.name && each.name !== BACKUP_SERVICE,
+    )
+  const up = async (names: readonly string[], options: Partial<UpOptions>): Promise<void> => {
+    const services = names.filter((name) => Object.hasOwn(project.services, name))
+    if (services.length > 0)
+      await upProject(project, { services, rerunsJobs: false, ...options }, context, async () => {})
+  }
+  const scaleSchedules = async (keys: readonly string[], count: number): Promise<void> => {
+    for (const { project: owner, name, schedule } of await host.services())
+      if (schedule && keys.includes(toServiceKey(owner, name)))
+        // The first line says that it is stored. The project's other services may never settle.
+        for await (const _ of host.follow(`/v1/projects/${owner}/scale`, {
+          replicas: { [name]: count },
+        }))
+          break
+  }
+  return {
+    worker,
+    observe: async () => ({
+      ...(await awaitCluster(host)),
+      deployed: await listDeployed(),
+      specs: await readDeployedSpecs(host),
+    }),
+
+    create: async (services) => {
+      // A deployed service would stay bound to the removed host that had its folder.
+      const stranded = (await listDeployed()).flatMap(({ name }) =>
+        services.includes(name) && Object.hasOwn(project.services, name) ? name : [],
+      )
+      const progress = createProgress(context.err)
+      await removeServices(project.name, stranded, { host, progress, context }).finally(
+        progress.done,
+      )
+      await up(services, { start: false, deps: false, allowNewFolders: true })
+    },
+
+    deploy: (services) => up(services, { recreate: false }),
+
+    stop: async (keys) => {
+      if (keys.length === 0) return
+      const control = await openReplicaControl(host, context)
+      // A job that has ended needs no stop, and a replica that waits for its restart does.
+      const targets = (await control.targets({ withOneOffs: true })).filter(
+        (each) => keys.includes(keyOf(each)) && each.engine && (isRunning(each) || !isJob(each)),
+      )
+      // A last standby copy would only prolong the outage, since each volume is replaced or in use again soon.
+      assertNoProblems(await stopReplicas(control, targets, { skipsCopies: true }))
+      await scaleSchedules(keys, 0)
+    },
+
+    start: async (running, only) => {
+      if (only?.length === 0) return
+      const control = await openReplicaControl(host, context)
+      const graph = await control.services()
+      const isWanted = (target: ReplicaTarget): boolean =>
+        only?.some(
+          (key) => key === keyOf(target) || dependsOn(toServiceName(key), target, graph),
+        ) ?? true
+      const targets = (await control.targets()).filter(
+        (each) => running.includes(targetName(each)) && isWanted(each),
+      )
+      assertNoProblems(await startReplicas(control, targets))
+      if (!only) await scaleSchedules(running, 1)
+    },
+
+    migrate: async (jobs) => {
+      const specs = await readDeployedSpecs(host)
+      for (const { project: owner, service } of inStartOrder(
+        jobs.map(toServiceName),
+        await host.services(),
+      ).flat()) {
+        const spec = specs.get(toServiceKey(owner, service))
+        if (spec) await deploySpecs(owner, { [service]: spec }, [service], context)
+      }
+    },
+  }
+}

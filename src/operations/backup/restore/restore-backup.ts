@@ -1,0 +1,175 @@
+// `backup restore`: chooses a backup, refuses what cannot work, asks, and says what has happened.
+import type { HostClient } from '../../../connect/api/host-client.ts'
+import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
+import { findHost } from '../../../connect/nodes/find-host.ts'
+import { printable } from '../../../lib/terminal/printable.ts'
+import { warn } from '../../../lib/terminal/screen.ts'
+import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
+import { listProjectMounts } from '../../../spec/compose/project-paths.ts'
+import type { BackupSettings } from '../../../spec/service/backup.ts'
+import type { OperationContext } from '../../context.ts'
+import { awaitCluster } from '../../hosts/await-cluster.ts'
+import { startHost } from '../../hosts/host-node.ts'
+import { refuseOlderHosts } from '../../hosts/refuse-older-hosts.ts'
+import { unique } from '../../mounts/path-facts.ts'
+import { assertSameProject } from '../../project/same-project.ts'
+import type { Consent } from '../../streams/confirm.ts'
+import type { Specs } from '../../up/adjust-specs.ts'
+import { prepareHosts } from '../../up/execute/prepare-hosts.ts'
+import { agreeOnPlan } from '../../up/up-project.ts'
+import { describeGaps } from '../backup-catalog.ts'
+import { type BackupWorker, openWorker, requireBackupSettings } from '../open-worker.ts'
+import { chooseBackup, describeBackup, type RestoreScope } from './choose-backup.ts'
+import { hasLeftData } from './left-data.ts'
+import { planBackupRestore } from './plan-backup-restore.ts'
+import { planOutage } from './plan-outage.ts'
+import { createRestoreActions } from './restore-actions.ts'
+import { describeConsequence, refuseOtherProject, refuseUnmountedPaths } from './restore-guards.ts'
+import { type RestoreActions, runRestore } from './restore-steps.ts'
+
+export type BackupRestoreRequest = RestoreScope & {
+  /** The same files as the project that gets the data. */
+  as?: LoadedProject | undefined
+  discardCurrent?: boolean | undefined
+  skipRehearsal?: boolean | undefined
+  /** The flags that have chosen the project, for advice. */
+  flags: readonly string[]
+}
+
+/** `source` and `actions` have the workers of the backup's project, and of the one that gets its data. */
+export type OpenedRestore = {
+  settings: BackupSettings
+  source: BackupWorker
+  actions: RestoreActions
+  hasLeftData(paths: readonly string[]): Promise<boolean>
+  /** Builds the images and sends the files that these services of the Compose file need. */
+  makeSpecs(services: readonly string[]): Promise<Specs>
+}
+
+export const openRestore = async (
+  original: LoadedProject,
+  { as: project = original }: Pick<BackupRestoreRequest, 'as'>,
+  context: OperationContext,
+): Promise<OpenedRestore> => {
+  const settings = await requireBackupSettings(original)
+  const host: HostClient = (await findHost(context)) ?? (await startHost(context))
+  const { hosts, self } = await awaitCluster(host)
+  refuseOlderHosts(
+    hosts.filter(({ id }) => id === self),
+    '1.19.0',
+    'for this restore',
+  )
+  const source = await openWorker(settings, host, context)
+  const worker =
+    project === original
+      ? source
+      : await openWorker({ ...settings, project: project.name }, host, context)
+  const quiet = { ...context, err: { ...context.err, hidesProgress: true } }
+  return {
+    settings,
+    source,
+    actions: createRestoreActions(project, host, worker, context),
+    hasLeftData: (paths) => hasLeftData(project, paths, context),
+    makeSpecs: async (services) =>
+      (
+        await prepareHosts(
+          await agreeOnPlan(project, { services: [...services], rerunsJobs: false }, quiet),
+          context,
+        )
+      ).specs,
+  }
+}
+
+export const restoreBackup = async (
+  original: LoadedProject,
+  request: BackupRestoreRequest,
+  opened: OpenedRestore,
+  consent: Consent,
+  context: Pick<OperationContext, 'err' | 'signal' | 'engine'>,
+): Promise<void> => {
+  const { err } = context
+  const { service, from, as, flags } = request
+  const { source, actions } = opened
+  const project = as ?? original
+  const settings = { ...opened.settings, project: project.name }
+  const prefix = commandPrefix(context)
+  // What a restore into another project has replaced is a backup of that project.
+  const undos = as && from ? await actions.worker('list', {}) : []
+  const backup = chooseBackup([...(await source('list', {})), ...undos], request)
+  const index = await source('index', { backup })
+  const cluster = await actions.observe()
+  const names = cluster.deployed.map(({ name }) => name)
+  assertSameProject(project, names)
+  const plan = planBackupRestore(index, service, settings, cluster)
+  const outage = planOutage(plan, service === undefined, settings, cluster)
+  const isCopy = as !== undefined && names.length === 0
+  // A scratch copy has volumes in place of folders.
+  const paths = isCopy ? [] : plan.paths.map(({ path }) => path)
+  const hasData = names.length > 0 || (await opened.hasLeftData(paths))
+  if (as) refuseOtherProject(original.name, plan, outage, settings, { isCopy, hasData })
+  if (!isCopy) refuseUnmountedPaths(plan, listProjectMounts(project))
+  const gaps = index.missing.filter(
+    (gap) => service === undefined || gap.services.includes(service),
+  )
+  if (gaps.length > 0) warn(err, printable(`the backup lacks ${describeGaps(gaps)}`))
+  if (backup.has_failed_rehearsal)
+    warn(err, 'the backup has failed its rehearsal, and may lack data')
+  if (hasData)
+    await consent(
+      describeConsequence(plan, outage, describeBackup(backup), {
+        ...request,
+        project: project.name,
+      }),
+    )
+  const items = `${plan.items.join(', ')}${as ? ` as ${as.name}` : ''}`
+  err.line(printable(`restoring ${items} from ${describeBackup(backup)}`))
+
+  const services = [...plan.withFiles, ...plan.dumped].filter((name) =>
+    Object.hasOwn(project.services, name),
+  )
+  if (isCopy) {
+    const isDeployed = services.every((name) => cluster.specs.has(`${original.name}/${name}`))
+    const specs = isDeployed ? undefined : await opened.makeSpecs(services)
+    const parts = [plan.volumes ?? [], plan.paths, plan.dumps].flat()
+    await source('copy', { name: as.name, services, parts, specs, isKept: true })
+  } else {
+    const toCommand = (id: string): string =>
+      [prefix, 'backup restore', ...flags, '--from', id].join(' ')
+    await runRestore(
+      {
+        ...request,
+        service,
+        index,
+        settings,
+        project: toRestoredProject(project),
+        hasData,
+        toCommand,
+        context,
+      },
+      actions,
+    )
+  }
+  const lacking =
+    gaps.length > 0
+      ? `, but not all data of ${unique(gaps.flatMap((gap) => gap.services)).join(', ')}`
+      : ''
+  const { deployed } = await actions.observe()
+  const isServing = Object.keys(project.services).every((name) =>
+    deployed.some((each) => each.name === name && each.state !== 'stopped'),
+  )
+  const next = isCopy
+    ? `; look at it with: ${prefix} exec ${as.name}/${services.at(-1)} sh; delete it with: ${prefix} down -v -p ${as.name}`
+    : as || isServing
+      ? ''
+      : `; start its services with: ${[prefix, 'up', ...flags].join(' ')}`
+  err.line(printable(`restored ${items}${lacking}${next}`))
+}
+
+/** An import needs only the constraints of the services. */
+const toRestoredProject = ({ name, services, volumes = {} }: LoadedProject) => ({
+  name,
+  volumes,
+  services: Object.fromEntries(
+    Object.entries(services).map(([each, { deploy }]) => [each, { deploy }]),
+  ),
+})

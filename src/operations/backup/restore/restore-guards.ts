@@ -1,0 +1,81 @@
+// What a restore refuses before it changes anything, and what it asks. Pure.
+import { CommandError } from '../../../lib/command-error.ts'
+import { isInProject, splitServiceKey } from '../../../lib/replica-key.ts'
+import type { ProjectMount } from '../../../spec/compose/project-paths.ts'
+import { BACKUP_SERVICE, type BackupSettings } from '../../../spec/service/backup.ts'
+import type { BackupRestorePlan } from './plan-backup-restore.ts'
+import type { Outage } from './plan-outage.ts'
+
+/** A service is created from the Compose file to give such a path its place. */
+export const refuseUnmountedPaths = (
+  { paths, created }: BackupRestorePlan,
+  mounts: readonly ProjectMount[],
+): void => {
+  const isMounted = (wanted: string): boolean =>
+    mounts.some(({ source, path = source, isReadOnly }) => path === wanted && !isReadOnly)
+  const lost = paths.find(
+    ({ path, services }) => services.every((name) => created.includes(name)) && !isMounted(path),
+  )
+  if (lost)
+    throw new CommandError(
+      'conflict',
+      `cannot restore ${lost.path}: no service mounts it for writing`,
+      {
+        hint: `restore the other services by name, and read ${lost.file} with restic, as docs/reference/backups.md shows`,
+      },
+    )
+}
+
+/** A restore into another project changes nothing that the original has, and deploys nothing but a scratch copy. */
+export const refuseOtherProject = (
+  original: string,
+  { dumped, created, started }: BackupRestorePlan,
+  { writers }: Outage,
+  { project, commands }: Pick<BackupSettings, 'project' | 'commands'>,
+  { isCopy, hasData }: { isCopy: boolean; hasData: boolean },
+): void => {
+  const refuse = (reason: string, hint: CommandError['hint']): never => {
+    throw new CommandError('conflict', `cannot restore as ${project}: ${reason}`, { hint })
+  }
+  if (project === original) refuse('that is the name of this project', 'leave out --as')
+  const external = dumped.find((name) => commands[name]?.external)
+  if (external)
+    refuse(
+      `${external} would load its dump into the database of ${original}`,
+      'restore the other services by name',
+    )
+  const sharer = writers.find((key) => isInProject(key, original))
+  if (sharer)
+    refuse(`${sharer} uses its data too`, `give ${project} folders and volumes of its own`)
+  const absent = [...created, ...started]
+  if (isCopy ? hasData : absent.length > 0)
+    refuse(
+      isCopy
+        ? 'it has data, and is not deployed'
+        : `${absent.join(', ')} is not deployed with that data`,
+      [
+        { text: 'first deploy it with', command: `serfnode up -p ${project}` },
+        { text: 'or delete it with', command: `serfnode down -v -p ${project}` },
+      ],
+    )
+}
+
+export const describeConsequence = (
+  { items }: BackupRestorePlan,
+  { writers, databases }: Outage,
+  backup: string,
+  { project, discardCurrent }: { project: string; discardCurrent?: boolean | undefined },
+): string => {
+  const stopped = [...writers, ...databases]
+    .map((key) => (isInProject(key, project) ? splitServiceKey(key)[1] : key))
+    .filter((name) => name !== BACKUP_SERVICE)
+  return [
+    `in ${project}, these will be replaced by ${backup}: ${items.join(', ')}`,
+    stopped.length > 0 && `${stopped.join(', ')} will be stopped meanwhile`,
+    discardCurrent
+      ? 'of the present data, only that in volumes is kept'
+      : 'the present data is saved first',
+  ]
+    .filter(Boolean)
+    .join('; ')
+}
