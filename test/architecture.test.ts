@@ -64,7 +64,7 @@ const VERSION_CHECK =
   /\b(isOlderThan|refuseOlderHosts|findOldHosts|advertisedCapabilities|capabilityLabel)\(|\b(host|own|self|each)\.capabilities\b/g
 const MAX_VERSION_CHECKS = 15
 const LEGACY_HEADER =
-  /^(?:#!.*\n)?(?:\/\/|#) Up to (1\.0\.0|1\.1\.0|1\.9\.4), for (running hosts|stored data)/
+  /^(?:#!.*\n)?(?:\/\/|#) Up to (1\.0\.0|1\.1\.0|1\.9\.4|1\.18\.0), for (running hosts|stored data)/
 
 const sourceFiles = (folder: string): string[] =>
   readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' }).filter((file) =>

@@ -5,6 +5,10 @@ RUN apt-get update \
     mariadb-server mariadb-backup galera-4 socat iproute2 tzdata \
   && rm -rf /var/lib/apt/lists/* /var/lib/mysql \
   && install -d -o mysql -g mysql /data /run/mysqld
+ARG PACKAGES=
+RUN [ -z "$PACKAGES" ] || { apt-get update \
+  && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends $PACKAGES \
+  && rm -rf /var/lib/apt/lists/*; }
 COPY server.cnf /etc/mysql/mariadb.conf.d/90-server.cnf
 COPY bin/ /usr/local/bin/
 COPY initdb/ /docker-entrypoint-initdb.d/

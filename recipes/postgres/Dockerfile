@@ -19,7 +19,6 @@ CMD ["start-etcd"]
 FROM common AS db
 ARG DEBIAN_FRONTEND=noninteractive
 ARG PG_MAJOR=17
-# Add extensions here, such as postgresql-$PG_MAJOR-pgvector.
 RUN mkdir -p /etc/postgresql-common /usr/share/man/man1 /usr/share/man/man7 \
  && echo 'create_main_cluster = false' > /etc/postgresql-common/createcluster.conf \
  && apt-get update \
@@ -27,6 +26,10 @@ RUN mkdir -p /etc/postgresql-common /usr/share/man/man1 /usr/share/man/man7 \
       postgresql-$PG_MAJOR patroni python3-etcd python3-psycopg2 curl jq locales xz-utils zstd \
  && rm -rf /var/lib/apt/lists/* \
  && localedef -i en_US -f UTF-8 en_US.UTF-8
+ARG PACKAGES=
+RUN [ -z "$PACKAGES" ] || { apt-get update \
+ && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends $PACKAGES \
+ && rm -rf /var/lib/apt/lists/*; }
 ENV PATH=/usr/lib/postgresql/$PG_MAJOR/bin:$PATH \
     PG_MAJOR=$PG_MAJOR \
     LANG=en_US.utf8 \

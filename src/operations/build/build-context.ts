@@ -1,6 +1,7 @@
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { type Pack, pack } from 'tar-stream'
+import type { FolderEntry } from '../../drivers/docker/buildkit/file-sync.ts'
 import { addFile, addText } from '../tar-entries.ts'
 import { IGNORE_FILE, listContext, readIgnoreRules } from './context-folder.ts'
 
@@ -18,30 +19,38 @@ export type BuildContextOptions = {
  * Packs a directory as a Docker build context, honouring its .dockerignore. An unreadable file
  * destroys the stream with that error.
  */
-export const packBuildContext = (options: BuildContextOptions): Readable => {
+export const packBuildContext = ({ dir, rules, always, replaced }: BuildContextOptions): Readable =>
+  packWith(async (tar) => {
+    for (const [name, text] of Object.entries(replaced))
+      await addText(tar, { name, mode: 0o644 }, text)
+    const filter = {
+      rules: rules ?? (await readIgnoreRules(dir)),
+      always: [...always, IGNORE_FILE],
+    }
+    for await (const entry of listContext(dir, filter))
+      if (!Object.hasOwn(replaced, entry.path)) await addEntry(tar, dir, entry)
+  })
+
+/** Packs entries of several folders as one context. */
+export const packEntries = (entries: readonly (FolderEntry & { dir: string })[]): Readable =>
+  packWith(async (tar) => {
+    for (const entry of entries) await addEntry(tar, entry.dir, entry)
+  })
+
+const packWith = (fill: (tar: Pack) => Promise<void>): Readable => {
   const tar = pack()
-  addEntries(tar, options).then(
+  fill(tar).then(
     () => tar.finalize(),
     (error: Error) => tar.destroy(error),
   )
   return Readable.from(tar)
 }
 
-const addEntries = async (
-  tar: Pack,
-  { dir, rules, always, replaced }: BuildContextOptions,
-): Promise<void> => {
-  for (const [name, text] of Object.entries(replaced))
-    await addText(tar, { name, mode: 0o644 }, text)
-
-  const filter = { rules: rules ?? (await readIgnoreRules(dir)), always: [...always, IGNORE_FILE] }
-  for await (const entry of listContext(dir, filter)) {
-    if (Object.hasOwn(replaced, entry.path)) continue
-    const header = { name: entry.path, mode: entry.mode, mtime: entry.mtime }
-    if (entry.type === 'file')
-      await addFile(tar, { ...header, size: entry.size }, join(dir, entry.path))
-    else if (entry.type === 'symlink')
-      await addText(tar, { ...header, type: 'symlink', linkname: entry.target })
-    else await addText(tar, { ...header, type: 'directory' })
-  }
+const addEntry = (tar: Pack, dir: string, entry: FolderEntry): Promise<void> => {
+  const header = { name: entry.path, mode: entry.mode, mtime: entry.mtime }
+  if (entry.type === 'file')
+    return addFile(tar, { ...header, size: entry.size }, join(dir, entry.path))
+  if (entry.type === 'symlink')
+    return addText(tar, { ...header, type: 'symlink', linkname: entry.target })
+  return addText(tar, { ...header, type: 'directory' })
 }

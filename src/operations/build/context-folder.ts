@@ -22,7 +22,8 @@ export const readIgnoreRules = async (dir: string): Promise<string> =>
 
 const isWithin = (path: string, folder: string): boolean => `${path}/`.startsWith(`${folder}/`)
 
-const byBytes = (a: string, b: string): number => Buffer.compare(Buffer.from(a), Buffer.from(b))
+export const byBytes = (a: string, b: string): number =>
+  Buffer.compare(Buffer.from(a), Buffer.from(b))
 
 /** Undefined for sockets and devices, which Docker's client skips too. */
 const readEntry = async (dir: string, path: string): Promise<FolderEntry | undefined> => {

@@ -5,6 +5,7 @@ import type { SharedFolder } from '../../drivers/docker/buildkit/file-sync.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { readFileIfExists } from '../../lib/files.ts'
 import { stableHash } from '../../lib/hash.ts'
+import { recipeOf } from '../../spec/compose/load/load-context.ts'
 import type { ComposeBuild } from '../../spec/compose/model.ts'
 import { type BuildContextOptions, packBuildContext } from '../build/build-context.ts'
 import {
@@ -85,6 +86,8 @@ const readLocalContext = async (
   service: string,
 ): Promise<Omit<BuildSource, 'contexts'>> => {
   await requireFolder(dir, `${service}: build.context`)
+  const recipe = recipeOf(file)
+  if (recipe) return (await import('./recipe-source.ts')).readRecipeSource(recipe, dir)
   const path = resolve(dir, file)
   const dockerfile = inline ?? (await readFileIfExists(path))
   if (dockerfile === undefined)

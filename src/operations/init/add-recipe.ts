@@ -5,12 +5,8 @@ import { CommandError } from '../../lib/command-error.ts'
 import { COMPOSE_FILE_NAMES } from '../../spec/compose/load/locate-project.ts'
 import { parseEnvFile } from '../../spec/container/env-file.ts'
 import { readTextFile, tryReadText } from '../../spec/yaml/read-file.ts'
-import {
-  findExisting,
-  findInstalledFolder,
-  readProjectFiles,
-  writeProjectFiles,
-} from './project-files.ts'
+import { findRecipe, isProjectFile } from './installed-recipe.ts'
+import { findExisting, readProjectFiles, writeProjectFiles } from './project-files.ts'
 
 export type AddedRecipe = {
   /** The new files, by their paths in the project. */
@@ -27,9 +23,9 @@ export type AddedRecipe = {
 
 const NOTHING_WRITTEN = 'nothing was written'
 
-/** Copies a recipe into the project in `folder`, and gives it passwords. Checks all before it writes. */
+/** Writes a recipe's settings into the project in `folder`, with passwords. Checks all before it writes. */
 export const addRecipe = async (name: string, folder: string): Promise<AddedRecipe> => {
-  const files = await readProjectFiles(await findRecipe(name), name)
+  const files = await readProjectFiles(await findRecipe(name), name, isProjectFile)
   await refuseUsedFolder(join(folder, name))
   const envFile = join(folder, '.env')
   const { text, values } = await readDotEnv(envFile)
@@ -61,16 +57,6 @@ const namesRecipe = async (file: string, name: string): Promise<boolean> => {
   const { text = '' } = await tryReadText(file, readTextFile)
   const words = text.replace(/#.*/g, '').split(/[\s,'"[\]{}]+/)
   return words.some((word) => word.replace(/^\.\//, '') === `${name}/compose.yaml`)
-}
-
-const findRecipe = async (name: string): Promise<string> => {
-  const recipes = findInstalledFolder('recipes', 'postgres/compose.yaml')
-  const entries = await readdir(recipes, { withFileTypes: true })
-  const names = entries.flatMap((entry) => (entry.isDirectory() ? entry.name : [])).sort()
-  if (names.includes(name)) return join(recipes, name)
-  throw new CommandError('usage', `there is no recipe ${JSON.stringify(name)}`, {
-    hint: `the recipes are: ${names.join(', ')}`,
-  })
 }
 
 /** A folder of that name often holds a database's files, which must not get into an image. */

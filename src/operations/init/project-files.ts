@@ -19,9 +19,13 @@ export const findInstalledFolder = (name: string, knownFile: string): string => 
   )
 }
 
-export const readProjectFiles = async (folder: string, into = ''): Promise<ProjectFiles> => {
+export const readProjectFiles = async (
+  folder: string,
+  into = '',
+  isWanted = (_name: string) => true,
+): Promise<ProjectFiles> => {
   const files: ProjectFiles = new Map()
-  for (const name of await listFiles(folder))
+  for (const name of (await listFiles(folder)).filter(isWanted))
     files.set(join(into, name), await readFile(join(folder, name), 'utf8'))
   return files
 }

@@ -2,6 +2,7 @@ import { stat } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import type { Stdin } from '../../lib/terminal/screen.ts'
 import { warn } from '../../lib/terminal/screen.ts'
+import { recipeOf } from '../../spec/compose/load/load-context.ts'
 import type { SourceOptions } from '../../spec/compose/load/load-sources.ts'
 import { STDIN_FILE } from '../../spec/compose/load/locate-project.ts'
 import { createDiagnostics } from '../../spec/yaml/config-error.ts'
@@ -22,6 +23,8 @@ export const withProjectFiles = async <Result>(
 ): Promise<Result> => {
   const diagnostics = createDiagnostics()
   const readFile = async (path: string): Promise<string | undefined> => {
+    const recipe = recipeOf(path)
+    if (recipe) return (await import('../init/installed-recipe.ts')).readRecipeServices(recipe)
     const bytes = await readSource(path, stdin)
     return bytes && decodeText(bytes)
   }

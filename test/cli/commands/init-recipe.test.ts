@@ -25,17 +25,14 @@ describe('serfnode init --recipe', () => {
     return JSON.parse(stdout).services.db.environment.POSTGRES_PASSWORD
   }
 
-  test('makes a valid project of each recipe, with executable scripts and private passwords', async () => {
+  test('makes a valid project of each recipe, with only its settings and private passwords', async () => {
     for (const name of await readdir(join(ROOT, 'recipes'))) {
       const { code, stdout, stderr } = await init(name, `new/${name}`)
       assert.deepEqual([code, stderr], [0, ''])
       const project = join(dir, 'new', name)
       const files = await listFiles(join(project, name))
-      assert.deepEqual(files, await listFiles(join(ROOT, 'recipes', name)))
-      for (const file of files.map((file) => join(project, name, file))) {
-        const isScript = (await readFile(file, 'utf8')).startsWith('#!')
-        assert.equal(((await stat(file)).mode & 0o100) !== 0, isScript, file)
-      }
+      const settings = name === 'postgres' ? 'settings.yml' : 'server.cnf'
+      assert.deepEqual(files, ['compose.yaml', 'initdb/README.md', settings])
       assert.equal((await stat(join(project, '.env'))).mode & 0o777, 0o600)
       const passwords = (await read(`new/${name}/.env`)).match(/(?<==)\w{48}$/gm) ?? []
       assert.ok(passwords.length > 1 && new Set(passwords).size === passwords.length, name)
@@ -116,6 +113,13 @@ describe('serfnode init --recipe', () => {
     assert.equal(code, 1)
     assert.match(stderr, /postgres: it exists already\nnothing was written/)
     assert.deepEqual(await listFiles(dir), ['postgres/PG_VERSION'])
+  })
+
+  test('a file that includes an unknown recipe is refused at that line', async () => {
+    await writeFile(join(dir, 'compose.yaml'), 'include: [serfnode:mysql]\n')
+    const { code, stderr } = await serfnode(['compose', 'config'], { cwd: dir })
+    assert.equal(code, 1)
+    assert.match(stderr, /compose\.yaml:1:\d+: include: .*there is no recipe "mysql"/)
   })
 
   test('lists the recipes for any other name', async () => {

@@ -1,9 +1,8 @@
-// @test tier=slow needs=docker,compose
+// @test tier=slow needs=docker
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { snippet } from '../../support/docs.ts'
-import { eventually } from '../../support/eventually.ts'
 import { followGuide } from '../../support/lab/follow-guide.ts'
 import { POSTGRES } from '../../support/lab/postgres-recipe.ts'
 import {
@@ -13,7 +12,6 @@ import {
   recipeImage,
 } from '../../support/lab/replicated-database.ts'
 import { noLab } from '../../support/lab/requirements.ts'
-import { realCompose } from '../../support/real-compose.ts'
 
 const commandsOf = (heading: string): string =>
   snippet('data/replicated-databases.md', heading, 'sh')
@@ -78,14 +76,5 @@ describe('the guide to the PostgreSQL recipe', { skip: noLab() }, () => {
     await renameVolumes('next', 'member')
     await app.serfnode('up', 'db')
     assert.equal(await readOrders(), 'first second')
-  })
-
-  test('runs as one member under plain Docker Compose', async () => {
-    const compose = `${await realCompose()} --progress quiet`
-    // The engine of the lab is too old for this key.
-    await follow("sed -i -E 's/, start_interval: 2s//; /^ *start_interval/d' postgres/compose.yaml")
-    await follow(`unset COMPOSE_FILE; ${compose} up -d --scale db=1 --scale etcd=1 db`)
-    const line = `${compose} exec -T db on-primary psql -Atqc 'create table t as select 1; table t'`
-    assert.equal(await eventually(() => follow(`${line} </dev/null`), { every: 1_000 }), '1')
   })
 })

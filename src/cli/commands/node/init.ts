@@ -1,5 +1,6 @@
 import { join, relative, resolve } from 'node:path'
 import { CommandError } from '../../../lib/command-error.ts'
+import { printable } from '../../../lib/terminal/printable.ts'
 import { addRecipe } from '../../../operations/init/add-recipe.ts'
 import {
   addWorkflow,
@@ -12,6 +13,10 @@ import {
   readProjectFiles,
   writeProjectFiles,
 } from '../../../operations/init/project-files.ts'
+import {
+  type ConvertedRecipe,
+  convertRecipe,
+} from '../../../operations/legacy/recipes/convert-recipe.ts'
 import { chooseFolder } from '../../../operations/project/find-project.ts'
 import { serfnodeSchema } from '../../../spec/node-file/serfnode-yml.ts'
 import { argument, type CommandContext, defineCommand, option } from '../../command.ts'
@@ -26,7 +31,8 @@ const SCHEMA_FILE = 'serfnode.schema.json'
 export const init = defineCommand<InitCommandOptions>({
   summary:
     'create a small, commented node project, or add a database or a CI workflow to a project',
-  description: 'Never overwrites a file: if one of the files exists, nothing is written.',
+  description:
+    'If one of the files exists, nothing is written. Only the folder of a recipe that 1.18.0 wrote is changed: --recipe converts it, and keeps its old files.',
   arguments: [
     argument(
       '[dir]',
@@ -83,6 +89,11 @@ const writeRecipe = async (name: string, dir: string, context: CommandContext): 
   const { cwd, out } = context
   const target = resolve(cwd, dir)
   const shown = (file: string): string => relative(cwd, resolve(target, file))
+  const converted = await convertRecipe(name, target)
+  if (converted) {
+    for (const line of describeConversion(converted, shown)) out.line(printable(line))
+    return
+  }
   const { files, generated, kept, include, composeFile } = await addRecipe(name, target)
   for (const file of files) out.line(shown(file))
   out.line('')
@@ -99,6 +110,21 @@ const writeRecipe = async (name: string, dir: string, context: CommandContext): 
     `Your services reach the database as db. Its settings are in ${shown(name)}/compose.yaml.`,
   )
   out.line(`Then deploy${target === cwd ? '' : `, in ${dir}`}: serfnode up`)
+}
+
+const describeConversion = (
+  { folder, oldFiles, lost }: ConvertedRecipe,
+  shown: (file: string) => string,
+): string[] => {
+  const state = `${shown(folder) || 'This folder'} takes the recipe's programs and services from Serfnode.`
+  if (oldFiles === undefined) return [state, 'Nothing was changed.']
+  return [
+    state,
+    `Its old files are in ${shown(oldFiles)}, which you can delete once all runs.`,
+    lost.length > 0 ? 'These edits are NOT carried over:' : 'All your edits are kept.',
+    ...lost.map((edit) => `  ${edit}`),
+    'Then deploy, which keeps the data and updates one member at a time: serfnode up',
+  ]
 }
 
 const writeWorkflow = async (

@@ -22,6 +22,10 @@ export const observeUp = async (
   const request = await readRequest(project, options)
   const docker = await context.docker()
   const progress = createProgress(context.err)
+  if (Object.values(project.services).some((each) => each.build && each['x-serfnode']?.members)) {
+    const { warnOfCopiedRecipes } = await import('../../legacy/recipes/copied-recipes.ts')
+    await confirmVerdicts(warnOfCopiedRecipes(project, context.cwd), { progress, context })
+  }
   const means = options.dryRun
     ? (await import('./dry-run-means.ts')).createDryRunMeans(project, docker, context)
     : createRealMeans(docker, progress, context)

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { suggest } from '../../yaml/suggest.ts'
 import { asStringMap } from '../compose-value.ts'
 import { makePathsAbsolute, withDefaultBuildContexts } from './absolute-paths.ts'
-import { findReferencedFile, type LoadContext, resolveFile } from './load-context.ts'
+import { findReferencedFile, type LoadContext, recipeOf, resolveFile } from './load-context.ts'
 import { mergeNodes } from './merge.ts'
 import { lookUpIn, type Variables, withDotEnv, withEnvFiles } from './project-variables.ts'
 import {
@@ -63,6 +63,7 @@ const findInclude = async (
   if (!files || !envFiles) return undefined
   const cycle = files.find((file) => including.includes(file))
   if (cycle !== undefined) return report(entry, `include: ${cycle} includes itself`)
+  if (recipeOf(files[0])) return { files, context }
   const requested = textOf(childOf(entry, 'project_directory')) || dirname(files[0] ?? '')
   const directory = resolveFile(requested, context.directory, context.home)
   const variables =

@@ -28,6 +28,10 @@ export const isRemoteFile = (path: string): boolean => REMOTE.test(path)
 export const REMOTE_FILE =
   'files in Git repositories and registries are not supported; download it and give its path'
 
+/** As an `include` or a `dockerfile`, `serfnode:NAME` is that file of a recipe which ships with Serfnode. */
+export const recipeOf = (reference: string | undefined): string | undefined =>
+  /^serfnode:(\w+)$/.exec(reference ?? '')?.[1]
+
 export const resolveFile = (path: string, directory: string, home: string): string =>
   resolve(
     directory,
@@ -47,7 +51,8 @@ export const findReferencedFile = async (
     void diagnostics.problem({ ...reference.at, message: `${label}: ${message}` })
   if (textOf(reference) === '') return report('expected the path of a file')
   if (isRemoteFile(textOf(reference))) return report(REMOTE_FILE)
-  const file = resolveFile(textOf(reference), directory, home)
+  const path = textOf(reference)
+  const file = recipeOf(path) ? path : resolveFile(path, directory, home)
   const result = await read(file)
   return result.type === 'text' ? file : report(`${result.problem}: ${file}`)
 }

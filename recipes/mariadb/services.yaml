@@ -1,0 +1,26 @@
+# What `include: [serfnode:mariadb]` loads. Its paths are relative to the folder in the project.
+services:
+  db:
+    build: { context: ., dockerfile: "serfnode:mariadb" }
+    # Every `up` builds, so it deploys new programs and edited settings.
+    pull_policy: build
+    scale: 3
+    init: true
+    restart: always
+    networks:
+      default:
+      galera: { aliases: [galera-network] } # by this name a member finds its address there
+    healthcheck:
+      test: [CMD, grep, -qE, " (ready|writer) ", /run/mysqld/report]
+      interval: 2s
+      retries: 1
+      start_period: 6h # a new member copies the whole database first
+    stop_grace_period: 2m
+    x-serfnode:
+      members: true
+      primary: { http: ":8008/primary" }
+      backup: { dump: [db-dump], restore: [mariadb, --binary-mode] }
+
+networks:
+  # Galera's ports ask for no password. Put no other service on this network.
+  galera: { internal: true }

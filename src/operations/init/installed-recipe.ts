@@ -1,0 +1,25 @@
+// A folder of `recipes/` has Serfnode's programs and services, and the files that a project starts with.
+
+import { readdir, readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { CommandError } from '../../lib/command-error.ts'
+import { findInstalledFolder } from './project-files.ts'
+
+/** What `init` copies, and a build takes from the project instead of the installation. */
+export const PROJECT_PATHS = ['compose.yaml', 'settings.yml', 'server.cnf', 'initdb']
+
+export const isProjectFile = (path: string): boolean =>
+  PROJECT_PATHS.includes(path.replace(/\/.*/, ''))
+
+export const findRecipe = async (name: string): Promise<string> => {
+  const recipes = findInstalledFolder('recipes', 'postgres/compose.yaml')
+  const entries = await readdir(recipes, { withFileTypes: true })
+  const names = entries.flatMap((entry) => (entry.isDirectory() ? entry.name : [])).sort()
+  if (names.includes(name)) return join(recipes, name)
+  throw new CommandError('usage', `there is no recipe ${JSON.stringify(name)}`, {
+    hint: `the recipes are: ${names.join(', ')}`,
+  })
+}
+
+export const readRecipeServices = async (name: string): Promise<string> =>
+  readFile(join(await findRecipe(name), 'services.yaml'), 'utf8')
