@@ -19,7 +19,7 @@ services:
     x-serfnode:
       members: true
       primary: { http: ":8008/primary" }
-      backup: { dump: [db-dump], restore: [mariadb, --binary-mode] }
+      backup: mariadb
 
 networks:
   # Galera's ports ask for no password. Put no other service on this network.

@@ -19,9 +19,7 @@ services:
     x-serfnode:
       members: true
       primary: { http: ":8008/primary" }
-      backup:
-        dump: [on-primary, dump-all]
-        restore: [on-primary, psql, -X, -q, -o, /dev/null, -v, ON_ERROR_STOP=1, -d, postgres]
+      backup: postgres
 
   etcd:
     build: { context: ., dockerfile: "serfnode:postgres", target: etcd }

@@ -1,8 +1,9 @@
 // A folder of `recipes/` has Serfnode's programs and services, and the files that a project starts with.
 
-import { readdir, readFile } from 'node:fs/promises'
+import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CommandError } from '../../lib/command-error.ts'
+import { readFileIfExists } from '../../lib/files.ts'
 import { findInstalledFolder } from './project-files.ts'
 
 /** What `init` copies, and a build takes from the project instead of the installation. */
@@ -11,8 +12,10 @@ export const PROJECT_PATHS = ['compose.yaml', 'settings.yml', 'server.cnf', 'ini
 export const isProjectFile = (path: string): boolean =>
   PROJECT_PATHS.includes(path.replace(/\/.*/, ''))
 
+const findRecipes = (): string => findInstalledFolder('recipes', 'postgres/compose.yaml')
+
 export const findRecipe = async (name: string): Promise<string> => {
-  const recipes = findInstalledFolder('recipes', 'postgres/compose.yaml')
+  const recipes = findRecipes()
   const entries = await readdir(recipes, { withFileTypes: true })
   const names = entries.flatMap((entry) => (entry.isDirectory() ? entry.name : [])).sort()
   if (names.includes(name)) return join(recipes, name)
@@ -21,5 +24,5 @@ export const findRecipe = async (name: string): Promise<string> => {
   })
 }
 
-export const readRecipeServices = async (name: string): Promise<string> =>
-  readFile(join(await findRecipe(name), 'services.yaml'), 'utf8')
+export const readRecipeServices = (name: string): Promise<string | undefined> =>
+  readFileIfExists(join(findRecipes(), name, 'services.yaml'))

@@ -119,7 +119,7 @@ describe('serfnode init --recipe', () => {
     await writeFile(join(dir, 'compose.yaml'), 'include: [serfnode:mysql]\n')
     const { code, stderr } = await serfnode(['compose', 'config'], { cwd: dir })
     assert.equal(code, 1)
-    assert.match(stderr, /compose\.yaml:1:\d+: include: .*there is no recipe "mysql"/)
+    assert.match(stderr, /compose\.yaml:1:\d+: include: no such file: serfnode:mysql/)
   })
 
   test('lists the recipes for any other name', async () => {

@@ -67,6 +67,7 @@ describe('a fix to a recipe reaches a project that 1.18.0 wrote', { skip: noLab(
     const [db, etcd] = await listContainers()
     assert.deepEqual([db === before[0], etcd === before[1]], [false, true])
     assert.equal(await app.sql('show max_connections;'), '77')
+    assert.equal(await app.sql('show max_locks_per_transaction;'), '1329')
     await app.assertNothingLost()
   })
 
