@@ -52,6 +52,32 @@ describe('the plan of a reboot', () => {
   }
   const stateless = { web: spec({ replicas: 3 }), agent: placed({ is_global: true }) }
 
+  test('names a service without data only if no other host runs that very service', () => {
+    const effects = (...others: object[]) => {
+      const replicas = [
+        replica('web'),
+        ...others.map((each) => replica('web', { number: 2, ...each })),
+      ]
+      const jobs = [{ project: 'shop', service: 'report' }]
+      return listEffects(placementWith({ replicas, jobs }), 'h1').map(({ type }) => type)
+    }
+    assert.deepEqual(effects({ host: 'h2' }), [])
+    assert.deepEqual(effects({ host: undefined }, { host: 'h2', service: 'api' }), ['outage'])
+  })
+
+  test('treats a lone member as any data, and moves only to a copy of that host', () => {
+    const effects = (standby: object) => {
+      const replicas = [replica('db', { members_needed: 1, stuck_code: 'held-by-data' })]
+      const standbys = [transfer({ copy: {}, failover: true, ...standby })]
+      return listEffects(placementWith({ replicas }, { standbys }), 'h1').map(({ type }) => type)
+    }
+    assert.deepEqual([{}, { to: undefined }, { from: 'h3' }].flatMap(effects), [
+      'move',
+      'stop',
+      'stop',
+    ])
+  })
+
   test('names no service that other hosts run', async () => {
     assert.deepEqual(await planH1(stateless), ['no service pauses'])
   })

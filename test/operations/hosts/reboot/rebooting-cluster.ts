@@ -37,6 +37,10 @@ type Replica = {
   view?: object
 }
 
+export const H1 = { hosts: ['h1'] }
+
+export const refusing = (message: string) => () => Promise.reject(new Error(message))
+
 const newHost = (): Host => ({ boots: 0, phases: [], isDrained: false, labels: { disk: 'ssd' } })
 
 export const createRebootingCluster = (watch: Watch = (fake) => fake) => {
