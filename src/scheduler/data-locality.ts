@@ -1,6 +1,7 @@
 // Finds the hosts that have a replica's data: its named volumes, anonymous volumes and bind mounts.
 // Several hosts may have a volume of the same name; the one that used it last has the real data.
 
+import { replicaService } from '../lib/replica-key.ts'
 import type { Advice } from '../lib/steps.ts'
 import { shellQuote } from '../lib/strings.ts'
 import { replicaVolumes } from '../spec/service/members.ts'
@@ -25,6 +26,12 @@ const PLACE_ANEW =
 
 /** The key in `dataUsedAt` for a replica's bind mounts. */
 const bindMountKey = (replicaKey: string): string => `${replicaKey}/folder`
+
+/** The services that have had a writable bind mount on that host, also those that are gone. */
+export const listFolderUsers = ({ dataUsedAt }: Pick<HostRecord, 'dataUsedAt'>): string[] =>
+  Object.keys(dataUsedAt)
+    .flatMap((key) => /^(.+)\/folder$/.exec(key)?.[1] ?? [])
+    .map(replicaService)
 
 /** For each existing part of a replica's data, the hosts that have it. */
 export const locateData = (slot: Slot, view: LocalityView): string[][] => {
@@ -106,6 +113,22 @@ export const recordDataUse = (
   const nextTime = (dataKey: string): number =>
     Math.max(clock, ...[...state.hosts.values()].map((host) => (host.dataUsedAt[dataKey] ?? 0) + 1))
   return { ...dataUsedAt, ...Object.fromEntries(dataKeys.map((key) => [key, nextTime(key)])) }
+}
+
+/** An update can give a folder to a replica that is active already. */
+export const recordNewFolders = (
+  dataUsedAt: HostRecord['dataUsedAt'],
+  claims: HostRecord['claims'],
+  slots: readonly Slot[],
+  clock: number,
+): HostRecord['dataUsedAt'] => {
+  const marks = slots
+    .filter(
+      ({ key, service: { spec } }) =>
+        spec.placement.has_folder && claims[key]?.report?.version === spec.version,
+    )
+    .map(({ key }) => [bindMountKey(key), clock])
+  return { ...Object.fromEntries(marks), ...dataUsedAt }
 }
 
 /** Why updating a service to `next` would give one of its replicas an empty volume or directory. */

@@ -16,7 +16,7 @@ import {
   suspendAfterRestart,
   syncWithContainers,
 } from './claims.ts'
-import { recordDataUse } from './data-locality.ts'
+import { recordDataUse, recordNewFolders } from './data-locality.ts'
 import { createFencingTracker } from './fencing.ts'
 import { toPublishedRecord } from './health/host-health.ts'
 import { advanceRejections } from './health/rejections.ts'
@@ -144,6 +144,7 @@ export const createScheduler = ({ self, table, hasPeer }: SchedulerOptions) => {
       ({ key }) => current[key]?.phase === 'pending' && next[key]?.phase === 'active',
     )
     dataUsedAt = recordDataUse(dataUsedAt, activated, view.state, clock)
+    dataUsedAt = recordNewFolders(dataUsedAt, next, view.slots, clock)
     lastClaims = next
     return !isDeepStrictEqual(next, current)
   }

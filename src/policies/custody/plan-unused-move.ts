@@ -1,10 +1,11 @@
 // The move of volumes that no deployed service uses. `down` has deleted the specs that tell which of them
 // belong together, so all those of a project go to one host. Pure.
 
-import { projectOfKey, replicaService } from '../../lib/replica-key.ts'
+import { projectOfKey } from '../../lib/replica-key.ts'
 import { listUsers } from '../../scheduler/custody/data-unit.ts'
 import { findHolder, findOpenHandover } from '../../scheduler/custody/handovers.ts'
 import type { DataVolume } from '../../scheduler/custody/records.ts'
+import { listFolderUsers } from '../../scheduler/data-locality.ts'
 import { isDrained } from '../../scheduler/filters.ts'
 import { type ClusterState, hostName, type VolumeRecord } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
@@ -33,10 +34,9 @@ const checkNamesake = ({ self, state }: ClusterView, { name }: DataVolume): stri
 
 /** Its service could not start away from that folder, and may use any volume of its project. */
 const checkFolders = ({ self, state }: ClusterView, project: string): string | undefined => {
-  const service = Object.keys(state.hosts.get(self)?.dataUsedAt ?? {})
-    .flatMap((key) => /^(.+)\/folder$/.exec(key)?.[1] ?? [])
-    .map(replicaService)
-    .find((key) => projectOfKey(key) === project && !state.services.has(key))
+  const service = listFolderUsers(state.hosts.get(self) ?? { dataUsedAt: {} }).find(
+    (key) => projectOfKey(key) === project && !state.services.has(key),
+  )
   return (
     service &&
     `${service} has written to a mounted folder, and only a deployed project tells which volumes must stay with that; see "Projects that are down" in docs/reference/volumes.md`

@@ -40,9 +40,21 @@ export const VolumeSetSchema = v.strictObject({
 
 export const OmissionSchema = v.strictObject({ service: ServiceKeySchema, what: v.string() })
 
+const UnsavedDataSchema = v.strictObject({
+  ...OmissionSchema.entries,
+  name: describedString('What `volume export --without` calls it.'),
+  owner: v.optional(described(ServiceKeySchema, 'An archive of that service accounts for it.')),
+})
+
 export const VolumeSetsSchema = v.strictObject({
   sets: v.array(VolumeSetSchema),
   omitted: described(v.array(OmissionSchema), 'The data that is in no set.'),
+  unsaved: v.optional(
+    described(
+      v.array(UnsavedDataSchema),
+      'Those of `omitted` that hold data. Absent from 1.18.0 and older.',
+    ),
+  ),
   architectures: described(v.record(v.string(), v.string()), 'By the id of a host.'),
 })
 
@@ -51,5 +63,7 @@ export type SetVolume = InferReadonly<typeof SetVolumeSchema>
 export type VolumeSet = InferReadonly<typeof VolumeSetSchema>
 
 export type Omission = InferReadonly<typeof OmissionSchema>
+
+export type UnsavedData = InferReadonly<typeof UnsavedDataSchema>
 
 export type VolumeSets = InferReadonly<typeof VolumeSetsSchema>

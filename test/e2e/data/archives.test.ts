@@ -128,6 +128,24 @@ describe('the guide to archives, with PostgreSQL and uploads on different hosts'
     )
   })
 
+  test('an export that would lack a folder fails until that is named, also after down', async () => {
+    const h1 = lab.host('h1')
+    const file = '/srv/blog/compose.yaml'
+    const services = {
+      db: { ...bash('sleep infinity'), volumes: ['data:/data', '/var/run/docker.sock:/socket'] },
+      cms: { ...bash('echo x >/uploads/logo; sleep infinity'), volumes: ['./uploads:/uploads'] },
+    }
+    await h1.write(file, JSON.stringify({ services, volumes: { data: {} } }))
+    await run(h1, 'up', '-f', file)
+    const refuse = () => onH1('! serfnode volume export blog -o blog.tar 2>&1 && cat blog.tar')
+    await onH1('echo earlier >blog.tar')
+    const [, advised = ''] = /: (serfnode .*)\nearlier$/.exec(await refuse()) ?? []
+    assert.equal(advised, 'serfnode volume export blog -o blog.tar --without ./uploads')
+    assert.match(await onH1(`${advised}; tar -tf blog.tar; echo >blog.tar`), /volumes\/blog_data/)
+    await run(h1, 'down', '-f', file)
+    await untilMatch(refuse, /--without blog\/cms/)
+  })
+
   test('a reader that goes away, a truncated archive and Ctrl-C change nothing, and leave nothing', async () => {
     const cut = '{ serfnode volume export web || echo $? >code; } | head -c 1M >cut.tar; cat code'
     assert.equal(await onH1(cut), '141')

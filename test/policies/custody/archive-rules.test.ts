@@ -238,7 +238,7 @@ describe('the sets of an archive', () => {
     await sim.run(3_000)
     assert.deepEqual(summarize(withGlobalAgent(sim.host('h1').view!)).sort(), [
       'blog/db: data',
-      'shop/agent lacks its data on each host, because it has mode: global',
+      'shop/agent lacks its volumes on each host, because it has mode: global',
       'shop/db: data',
     ])
   })
@@ -253,6 +253,7 @@ describe('the sets of an archive', () => {
       'shop/db: data',
       'shop/db lacks the other volume data, on h2',
     ])
+    assert.equal(listVolumeSets(withState(h1, { volumes })).unsaved?.[0]?.name, 'data')
   })
 
   test("carry the user's constraints, and whether the service is bound to its host", async () => {

@@ -102,7 +102,7 @@ test('the sets have shared and anonymous volumes, and name the data that they le
     ['h1 shop/db,shop/dump /data,data,dumps', 'h2 shop/web uploads'],
   )
   assert.deepEqual(omitted.map(({ service, what }) => `${service}: ${what}`).sort(), [
-    'shop/agent: its data on each host, because it has mode: global',
+    'shop/agent: its volumes on each host, because it has mode: global',
     'shop/idle: the volume unborn, which does not exist yet',
     'shop/web: the mounted path /srv/a',
   ])

@@ -1,29 +1,32 @@
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { askUnless } from '../../../operations/streams/confirm.ts'
-import {
-  type ExportRequest,
-  exportArchive,
-} from '../../../operations/volumes/archives/export-archive.ts'
+import { exportArchive } from '../../../operations/volumes/archives/export-archive.ts'
 import {
   type ImportRequest,
   importArchive,
 } from '../../../operations/volumes/archives/import-archive.ts'
-import { argument, defineCommand, option } from '../../command.ts'
+import type { ExportRequest } from '../../../operations/volumes/archives/require-omissions.ts'
+import { argument, defineCommand, listOption, option } from '../../command.ts'
 
 export const volumeExport = defineCommand<ExportRequest>({
   summary: 'write a consistent tar archive of a project, service or volume',
   description:
-    'All volumes are of one moment, on whichever hosts they are. Each host first makes a copy, for which it needs room. The services are paused for the last changes, unless the standby of a volume says otherwise. See docs/data/dumps-and-archives.md.',
+    'All volumes are of one moment, on whichever hosts they are. Each host first makes a copy, for which it needs room. The services are paused for the last changes, unless the standby of a volume says otherwise. For a project or service it fails if the archive would lack data, such as a mounted folder, that --without does not name. See docs/data/dumps-and-archives.md.',
   arguments: [
     argument('<name>', 'a volume as serfnode volume ls names it, or else a project or a service'),
   ],
   options: [
     option('-o, --output <file>', 'default: standard output'),
     option('--on <host>', "a volume's host, if several have one of that name"),
+    listOption('--without <name>', 'accept that the archive lacks this data; repeatable'),
   ],
   examples: [
     ['serfnode volume export shop -o shop.tar', 'all volumes, while the shop runs'],
     ['serfnode volume export shop/db -o db.tar', 'those of one service'],
+    [
+      'serfnode volume export shop -o shop.tar --without ./uploads',
+      'if a mounted folder is saved otherwise',
+    ],
   ],
   runsIn: 'anywhere',
   run: async (options, context) => {

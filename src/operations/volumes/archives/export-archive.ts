@@ -8,16 +8,16 @@ import { listClusterVolumes, matchVolumes, requireVolume } from '../volume-listi
 import { withProgress } from './archive-files.ts'
 import { exportSets } from './export-sets.ts'
 import { exportVolume } from './export-volume.ts'
+import type { ExportRequest } from './require-omissions.ts'
 import { selectServices } from './select-services.ts'
 import { requireWholeTar } from './tar-reader.ts'
 
-export type ExportRequest = { name: string; output?: string; on?: string }
-
 /** Writes a consistent archive of a volume, project or service to `output`, or for `-` to standard output. */
 export const exportArchive = async (
-  { output = '-', ...request }: ExportRequest,
+  request: ExportRequest,
   context: StreamingContext,
 ): Promise<void> => {
+  const { output = '-' } = request
   if (output === '-' && context.out.isTty)
     throw new CommandError('usage', 'an archive is not for a terminal', {
       hint: 'give --output FILE, or redirect it',
@@ -31,7 +31,8 @@ export const exportArchive = async (
   )
 }
 
-const chooseArchive = async ({ name, on }: ExportRequest, context: OperationContext) => {
+const chooseArchive = async (request: ExportRequest, context: OperationContext) => {
+  const { name, on } = request
   const cluster = await openVolumeCluster(context)
   if (on !== undefined || matchVolumes(cluster, await listClusterVolumes(cluster), name).length > 0)
     return exportVolume(cluster, await requireVolume(cluster, name, on), context)
@@ -41,7 +42,7 @@ const chooseArchive = async ({ name, on }: ExportRequest, context: OperationCont
     ...(await cluster.local.services()).map((each) => toServiceKey(each.project, each.name)),
   ]
   const services = selectServices(known, name, await currentProjectName({}, context))
-  if (services.length > 0) return exportSets(cluster, services, context)
+  if (services.length > 0) return exportSets(cluster, services, request, context)
   throw new CommandError(
     'not-found',
     `there is no volume ${name}, and no such project or service`,

@@ -1,18 +1,21 @@
 // The archive of a service or project: a manifest, and all its volumes as they were at one moment.
+import { isHostReachable } from '../../../connect/engine/host-engines.ts'
+import type { DockerVolume } from '../../../drivers/docker/client.ts'
 import { inspectVolumeIfExists } from '../../../drivers/docker/inspect.ts'
 import { CommandError } from '../../../lib/command-error.ts'
-import { projectOfKey, toServiceKey } from '../../../lib/replica-key.ts'
+import { isInProject, projectOfKey, toServiceKey } from '../../../lib/replica-key.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
 import { isPlainVolume } from '../../../runtime/volumes/copies/copy-volumes.ts'
 import type {
   Omission,
   SetVolume,
+  UnsavedData,
   VolumeSet,
   VolumeSets,
 } from '../../../spec/service/volume-sets.ts'
 import type { OperationContext } from '../../context.ts'
-import type { HostAccess, VolumeCluster } from '../host-access.ts'
+import { type HostAccess, openHostAccess, type VolumeCluster } from '../host-access.ts'
 import { openSetHost, readVolumeSets } from './archive-host.ts'
 import {
   ARCHIVE_VERSION,
@@ -21,27 +24,35 @@ import {
   type ArchiveManifest,
   isArchivedLabel,
 } from './manifest.ts'
+import { type ExportRequest, requireOmissions } from './require-omissions.ts'
 import { archivedFolder, joinArchive } from './set-archive.ts'
 import { type Snapshot, type SnapshotSource, takeSnapshot } from './take-snapshot.ts'
 
-/** `services` are keys of one project. */
-export async function* exportSets(
+/** `services` are keys of one project. It refuses before the caller opens its output. */
+export const exportSets = async (
   cluster: VolumeCluster,
   services: readonly string[],
+  request: ExportRequest,
   context: OperationContext,
-): AsyncGenerator<Buffer> {
-  const { sets, omitted, sources } = await inspectSets(cluster, services)
+): Promise<AsyncGenerator<Buffer>> => {
+  const project = projectOfKey(services[0] ?? '')
+  const isWhole = [project, `${project}/`].includes(request.name)
+  const { sets, omitted, unsaved, sources } = await inspectSets(cluster, services, isWhole)
+  if (sets.length > 0) requireOmissions(unsaved, request, context)
   warnOfOmissions(omitted, context)
   if (sets.length === 0)
     throw new CommandError('not-found', `there is no volume to export in ${services.join(', ')}`, {
       hint: [{ text: 'to list the volumes', command: 'serfnode volume ls' }],
     })
-  const snapshot = await takeSnapshot(sources, context)
-  try {
-    yield* archiveSets(snapshot, { project: projectOfKey(services[0] ?? ''), sets, omitted })
-  } finally {
-    await snapshot.discard()
+  async function* read() {
+    const snapshot = await takeSnapshot(sources, context)
+    try {
+      yield* archiveSets(snapshot, { project, sets, omitted })
+    } finally {
+      await snapshot.discard()
+    }
   }
+  return read()
 }
 
 export const archiveSets = (
@@ -73,12 +84,43 @@ const goneError = (name: string, host: string): CommandError =>
     hint: [{ text: 'see', command: 'serfnode ps' }],
   })
 
-const inspectSets = async (cluster: VolumeCluster, services: readonly string[]) => {
+const isInMemory = ({ Options }: DockerVolume): boolean => Options?.['type'] === 'tmpfs'
+
+/** The volumes with a driver that Compose has made for the project. After `down`, no record has them. */
+const listDriverVolumes = async (cluster: VolumeCluster, project: string) => {
+  const perHost = cluster.placement.hosts
+    .filter(isHostReachable)
+    .map(async ({ id }) => (await openHostAccess(cluster, id)).docker.listVolumes())
+  return (await Promise.all(perHost))
+    .flat()
+    .filter((each) => each.Labels['com.docker.compose.project'] === project && !isPlainVolume(each))
+}
+
+/** `isWhole`: the project is meant, also its services that are down and have no volume. */
+const inspectSets = async (
+  cluster: VolumeCluster,
+  services: readonly string[],
+  isWhole: boolean,
+) => {
+  const [first = ''] = services
+  const project = projectOfKey(first)
   const all = await readVolumeSets(cluster)
   const selected = all.sets.filter((set) => set.services.some((key) => services.includes(key)))
   const concerned = [...services, ...selected.flatMap((set) => set.services)]
   assertNoneLost(cluster, concerned)
-  const omitted = all.omitted.filter(({ service }) => concerned.includes(service))
+  const isConcerned = (key = '') =>
+    concerned.includes(key) || (isWhole && isInProject(key, project))
+  const omitted = all.omitted.filter(({ service }) => isConcerned(service))
+  // An older node does not say which omissions hold data.
+  const named: readonly UnsavedData[] =
+    all.unsaved ?? omitted.map((each) => ({ ...each, name: each.service }))
+  const unsaved = named.filter(({ service, owner }) => isConcerned(service) && !isConcerned(owner))
+  const omitVolume = (volume: DockerVolume, service: string): void => {
+    const what = `the volume ${volume.Name}, which has a driver or driver_opts`
+    if (omitted.some((each) => each.what === what)) return
+    omitted.push({ service, what })
+    if (!isInMemory(volume)) unsaved.push({ service, what, name: volume.Name })
+  }
   const sources = new Map<string, SnapshotSource>()
   const sets: ArchivedSet[] = []
   for (const set of selected) {
@@ -88,13 +130,15 @@ const inspectSets = async (cluster: VolumeCluster, services: readonly string[]) 
     }
     const { archived, others } = await inspectSet(source.access, set, all.architectures)
     for (const { name, service = '' } of others)
-      omitted.push({ service, what: `the volume ${name}, which has a driver or driver_opts` })
+      omitVolume(await source.access.docker.inspectVolume(name), service)
     if (archived.volumes.length === 0) continue
     source.volumes.push(...archived.volumes.map(({ name }) => name))
     sources.set(set.host, source)
     sets.push(archived)
   }
-  return { sets, omitted, sources }
+  if (isWhole)
+    for (const volume of await listDriverVolumes(cluster, project)) omitVolume(volume, first)
+  return { sets, omitted, unsaved, sources }
 }
 
 /** Adds what only the engine knows: the labels of each volume, and the `others`, which have a driver. */

@@ -1,12 +1,13 @@
 // Divides the volumes of each project into sets, and names the data that is in none. Pure.
 
-import { projectOfKey } from '../../../lib/replica-key.ts'
+import { projectOfKey, splitServiceKey } from '../../../lib/replica-key.ts'
 import { listLinkedServices, listSpecs } from '../../../scheduler/custody/data-unit.ts'
 import { findHolder } from '../../../scheduler/custody/handovers.ts'
 import type { DataVolume } from '../../../scheduler/custody/records.ts'
-import { locateVolume } from '../../../scheduler/data-locality.ts'
+import { listFolderUsers, locateVolume } from '../../../scheduler/data-locality.ts'
 import { type ClusterState, hostName, volumeKey } from '../../../scheduler/state.ts'
 import type { ClusterView } from '../../../scheduler/view.ts'
+import { UNIVERSAL_PATHS } from '../../../spec/compose/placement.ts'
 import { listBinds } from '../../../spec/service/folder-conversion.ts'
 import { memberOfVolume } from '../../../spec/service/members.ts'
 import {
@@ -14,17 +15,29 @@ import {
   isOneOffSpec,
   type ServiceSpec,
 } from '../../../spec/service/service-spec.ts'
-import type { Omission, VolumeSet, VolumeSets } from '../../../spec/service/volume-sets.ts'
+import type {
+  Omission,
+  UnsavedData,
+  VolumeSet,
+  VolumeSets,
+} from '../../../spec/service/volume-sets.ts'
 import { constraintCapability } from '../../../spec/versions/capabilities.ts'
 
 type OwnedData = DataVolume & { service: string }
 
+/** Without a `name` it holds no data. */
+type Gap = Omission & Partial<UnsavedData>
+
+/** Sockets, devices and the kernel's files. */
+const WITHOUT_DATA = /^\/(proc|sys|dev|(var\/)?run)(\/|$)|\.sock(et)?$/
+
 export const listVolumeSets = (view: ClusterView): VolumeSets => {
   const { state } = view
   const groups = new Map<string, { host: string; volumes: OwnedData[] }>()
-  const omitted = listDeployed(state).flatMap(([service, spec]) =>
-    describeOtherData(spec).map((what) => ({ service, what })),
-  )
+  const omitted: Gap[] = [
+    ...listDeployed(state).flatMap(([service, spec]) => listOtherData(state, service, spec)),
+    ...listFormerFolders(state),
+  ]
   for (const volume of listOwnedVolumes(state)) {
     const { name, service } = volume
     const host = findCurrentHost(view, name)
@@ -40,7 +53,8 @@ export const listVolumeSets = (view: ClusterView): VolumeSets => {
   }
   return {
     sets: [...groups.values()].map(({ host, volumes }) => toVolumeSet(state, host, volumes)),
-    omitted,
+    omitted: omitted.map(({ service, what }) => ({ service, what })),
+    unsaved: omitted.flatMap(({ name, ...gap }) => (name ? { ...gap, name } : [])),
     architectures: Object.fromEntries([...state.hosts].map(([id, { arch }]) => [id, arch ?? ''])),
   }
 }
@@ -105,26 +119,46 @@ const toVolumeSet = (
 }
 
 /** Such as those of a global service that is down. After a handover they are only superseded data. */
-const listNamesakes = (
-  state: ClusterState,
-  { name, service }: OwnedData,
-  current: string,
-): Omission[] =>
+const listNamesakes = (state: ClusterState, { name, service }: OwnedData, current: string): Gap[] =>
   [...state.hosts.keys()]
     .filter((id) => id !== current && state.volumes.has(volumeKey(id, name)))
-    .map((id) => ({ service, what: `the other volume ${name}, on ${hostName(state, id)}` }))
+    .map((id) => ({ service, name, what: `the other volume ${name}, on ${hostName(state, id)}` }))
 
-const describeOtherData = (spec: ServiceSpec): string[] => {
-  const { placement, host } = spec
-  if (placement.is_global && placement.has_data)
-    return ['its data on each host, because it has mode: global']
-  const folders = listBinds(spec).flatMap(({ source, isWritable }) => (isWritable ? source : []))
-  return [
-    // An export pauses all its services at once, and would take this one offline.
-    ...(spec.members ? ['the volumes of its members; save a dump of its data instead'] : []),
-    ...(placement.has_folder ? folders : []).map((path) => `the mounted path ${path}`),
-    ...(host.VolumesFrom ?? []).map(
-      (source) => `its volumes_from ${source}, unless their own service is in the archive`,
-    ),
-  ]
+/** `down` has deleted the specs, which had the paths. */
+const listFormerFolders = (state: ClusterState): Gap[] =>
+  [...new Set([...state.hosts.values()].flatMap(listFolderUsers))]
+    .filter((service) => !state.services.has(service))
+    .map((service) => ({ service, name: service, what: 'the paths that it had mounted writable' }))
+
+const listOtherData = (state: ClusterState, service: string, spec: ServiceSpec): Gap[] => {
+  const { placement, host, members } = spec
+  const gaps: Omit<Gap, 'service'>[] = []
+  const hasVolumes =
+    (placement.has_data && !placement.has_folder) ||
+    placement.volumes.length > 0 ||
+    [...state.volumes.values()].some((each) => each.service === service)
+  if (placement.is_global && hasVolumes)
+    gaps.push({ name: service, what: 'its volumes on each host, because it has mode: global' })
+  // An export pauses all its services at once, and would take this one offline.
+  if (members?.volumes.length)
+    gaps.push({
+      name: service,
+      what: 'the volumes of its members; save a dump of its data instead',
+    })
+  for (const { source, path = source, isWritable } of placement.has_folder ? listBinds(spec) : [])
+    if (isWritable && !WITHOUT_DATA.test(source) && !UNIVERSAL_PATHS.test(source))
+      gaps.push({ name: path, what: `the mounted path ${source}` })
+  for (const source of host.VolumesFrom ?? []) gaps.push(describeLender(state, source))
+  return gaps.map((gap) => ({ service, ...gap }))
+}
+
+const describeLender = (state: ClusterState, source: string): Omit<Gap, 'service'> => {
+  const [container = ''] = source.split(':')
+  const what = `its volumes_from ${source}, unless their own service is in the archive`
+  const [owner] =
+    listDeployed(state).find(
+      ([key, { container_name = `${splitServiceKey(key).join('-')}-1` }]) =>
+        container_name === container,
+    ) ?? []
+  return { what, name: owner ?? container, ...(owner && { owner }) }
 }

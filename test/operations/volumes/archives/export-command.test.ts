@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict'
+import { existsSync, symlinkSync } from 'node:fs'
+import { join } from 'node:path'
 import { Readable } from 'node:stream'
-import { describe, test } from 'node:test'
+import { describe, type TestContext, test } from 'node:test'
 import { exportArchive } from '../../../../src/operations/volumes/archives/export-archive.ts'
 import { readManifest } from '../../../../src/operations/volumes/archives/set-archive.ts'
 import { createTarReader } from '../../../../src/operations/volumes/archives/tar-reader.ts'
 import { createCopyVolume } from '../../../../src/runtime/volumes/copies/copy-volumes.ts'
+import type { Omission } from '../../../../src/spec/service/volume-sets.ts'
 import { currentHost } from '../../../cli/stocked-cluster.ts'
 import { printing } from '../../../runtime/stocked-engine.ts'
 import { capabilitiesOf } from '../../../support/host-versions.ts'
@@ -38,7 +41,7 @@ describe('the export of a project or service', () => {
     await stock('h1', 'shop/web', 'shop_nfs')
     Object.assign(await docker.inspectVolume('shop_nfs'), { Driver: 'nfs' })
     sets.omitted = ['shop/db', 'blog/db'].map((service) => ({ service, what: 'a path' }))
-    const said = await succeed('volume export shop -o a.tar')
+    const said = await succeed('volume export shop -o a.tar --without shop_nfs')
     assert.deepEqual(said.match(/\S+: the archive lacks [\w ]+/g), [
       'shop/db: the archive lacks a path',
       'shop/web: the archive lacks the volume shop_nfs',
@@ -83,6 +86,97 @@ describe('the export of a project or service', () => {
     assert.match(chunks.join(''), /<export of shop_data>/)
     await refuses('volume export blog', /no volume blog, and no such project or service/)
     await refuses('volume export shop --on h1', /there is no volume shop on h1/)
+  })
+})
+
+describe('an export that would lack data', () => {
+  const lacking = async (t: TestContext, ...unsaved: object[]) => {
+    const cluster = await openArchiveCluster(t)
+    await cluster.stock('h1', 'shop/db', 'shop_data')
+    await cluster.stock('h1', 'shop/web', 'shop_cache')
+    cluster.sets.unsaved = unsaved.map((each) => ({
+      service: 'shop/web',
+      what: 'something',
+      ...each,
+    }))
+    cluster.sets.omitted = cluster.sets.unsaved.map(({ service, what }: Partial<Omission>) => ({
+      service,
+      what,
+    }))
+    return cluster
+  }
+
+  test('fails before it copies or writes, and prints the command that names each omission', async (t) => {
+    const { command, succeed, save, load, posts, context } = await lacking(
+      t,
+      { name: './uploads', what: 'a folder' },
+      { name: 'shop/db', service: 'shop/db', what: 'its members' },
+      { name: './uploads', service: 'shop/db', what: 'a folder' },
+      { name: '/other', service: 'shop2/web' },
+    )
+    save('earlier')
+    const { code, stdout, stderr } = await command(
+      'volume export shop -o a.tar --without shop/db --without typo',
+    )
+    assert.deepEqual([code, stdout, `${load()}`, posts], [1, '', 'earlier', []])
+    assert.match(stderr, /--without typo names nothing that the archive lacks/)
+    assert.match(stderr, /would lack data:\n +shop\/web: a folder\n +shop\/db: a folder\n/)
+    const advised = /: serfnode (.*)\n$/.exec(stderr)![1]!
+    assert.equal(advised, 'volume export shop -o a.tar --without ./uploads --without shop/db')
+    assert.doesNotMatch(await succeed(advised), /names nothing/)
+    assert.deepEqual((await manifestIn(load())).omitted[1], {
+      service: 'shop/db',
+      what: 'its members',
+    })
+    const { cwd } = context()
+    symlinkSync('new.tar', join(cwd, 'link'))
+    await command('volume export shop -o link')
+    assert.equal(existsSync(join(cwd, 'new.tar')), false)
+  })
+
+  test('quotes a name for the shell, and keeps standard output as the destination', async (t) => {
+    const { refuses } = await lacking(t, { name: './my files' })
+    await refuses(
+      'volume export shop/web',
+      /: serfnode volume export shop\/web --without '.\/my files'\n/,
+    )
+  })
+
+  test('counts a service that is down and has no volume for its project, and not for others', async (t) => {
+    const { refuses, succeed } = await lacking(t, { name: 'shop/cms', service: 'shop/cms' })
+    for (const name of ['shop', 'shop/'])
+      await refuses(`volume export ${name} -o a.tar`, /--without shop\/cms\n/)
+    await succeed('volume export shop/db -o a.tar')
+  })
+
+  test('needs no name for volumes_from whose own service is in the archive', async (t) => {
+    const { refuses, succeed } = await lacking(t, { name: 'shop/db', owner: 'shop/db' })
+    await succeed('volume export shop -o a.tar')
+    await refuses('volume export shop/web -o a.tar', /--without shop\/db\n/)
+  })
+
+  test('needs one for a volume with a driver, also without a record, unless it is a tmpfs', async (t) => {
+    const { refuses, succeed, docker, h2 } = await lacking(t)
+    Object.assign(await docker.inspectVolume('shop_cache'), { Options: { type: 'tmpfs' } })
+    assert.match(await succeed('volume export shop -o a.tar'), /lacks the volume shop_cache/)
+    Object.assign(await docker.inspectVolume('shop_cache'), { Options: { type: 'nfs' } })
+    for (const name of ['shop_share', 'shop_plain', 'shop2_share']) {
+      const labels = { 'com.docker.compose.project': name.split('_')[0]! }
+      await h2.docker.createVolume(name, { labels })
+      if (name.endsWith('share'))
+        Object.assign(await h2.docker.inspectVolume(name), { Driver: 'nfs' })
+    }
+    await refuses(
+      'volume export shop -o a.tar',
+      /a.tar --without shop_cache --without shop_share\n/,
+    )
+    await succeed('volume export shop/db -o a.tar')
+  })
+
+  test('takes each omission for data if an older node does not say', async (t) => {
+    const { refuses, sets } = await lacking(t, {})
+    sets.unsaved = undefined
+    await refuses('volume export shop -o a.tar', /a.tar --without shop\/web\n/)
   })
 })
 

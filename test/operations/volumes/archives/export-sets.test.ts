@@ -10,7 +10,7 @@ const exportWith = (capabilities: string[], volumes: object[] = []) => {
     volumes,
   }
   const local = { get: async () => ({ sets: [], omitted: [], members: [] }) }
-  return exportSets({ placement, local } as never, ['shop/db'], {} as never).next()
+  return exportSets({ placement, local } as never, ['shop/db'], { name: 'shop/db' }, {} as never)
 }
 
 test('the export of a service names a host that is too old for it', () =>

@@ -38,7 +38,12 @@ export const openArchiveCluster = async (t: TestContext, composeFile?: string) =
   const { h1, h2, view, routes, helpers } = cluster
   const hosts = { h1, h2 }
   const [volumes, handovers] = [[] as object[], [] as object[]]
-  const sets = { sets: [] as object[], omitted: [] as object[], architectures: {} }
+  const sets = {
+    sets: [] as object[],
+    omitted: [] as object[],
+    unsaved: [] as object[] | undefined,
+    architectures: {},
+  }
   sets.architectures = { h1: 'amd64', h2: 'amd64' }
   Object.assign(view, { volumes, custody: { handovers, moves: [], standbys: [] } })
   /** Each as `VOLUME TEXT PATH`, with the place of the volume in the helper. */
