@@ -12,8 +12,10 @@ end_lock_waits() {
   done
 }
 
-names=$(query -e "SELECT schema_name $databases ORDER BY 1")
-users=$(run_generated "SELECT CONCAT('SHOW CREATE USER ', $account, ';') $accounts AND NOT ($is_role) ORDER BY authentication_string <> '', user, host")
+# A table may take its default from a sequence in another database.
+names=$(query -e "SELECT schema_name $databases
+  ORDER BY schema_name NOT IN (SELECT table_schema FROM information_schema.tables WHERE table_type = 'SEQUENCE'), 1")
+users=$(run_generated "SELECT CONCAT('SHOW CREATE USER ', $account, ';') $accounts AND NOT ($is_role) ORDER BY user, host")
 grants=$(run_generated "SELECT CONCAT('SHOW GRANTS FOR ', $account, ';') $accounts OR user = 'PUBLIC' ORDER BY user, host")
 
 echo '-- Serfnode: all accounts and databases'
@@ -23,7 +25,7 @@ case $version in
   *) set -- --set-gtid-purged=OFF ;;
 esac
 query -e "SELECT CONCAT('CREATE ROLE IF NOT EXISTS ', $account, ';') $accounts AND $is_role"
-printf '%s\n' "$users" | sed -n 's/^CREATE USER \(.*\)/CREATE USER IF NOT EXISTS \1;/p'
+printf '%s\n' "$users" | without_default_roles | sed -n 's/^CREATE USER \(.*\)/CREATE USER IF NOT EXISTS \1;/p'
 
 if [ -z "$names" ]; then
   printf '%s\n' '-- MariaDB dump of no database' '-- Dump completed'
@@ -42,4 +44,5 @@ fi
 
 # Last, because a grant on a table needs that table.
 printf '%s\n' "$grants" | sed 's/.$/&;/'
+printf '%s\n' "$users" | sed -nE 's/^CREATE (USER .*) IDENTIFIED WITH .*( DEFAULT ROLE .*`) REQUIRE .*/ALTER \1\2;/p'
 echo '-- Serfnode: complete'

@@ -40,6 +40,9 @@ mariadb_login() {
 # The SQL that quotes the name in the column $1.
 quoted() { echo "CONCAT('\`', REPLACE($1, '\`', '\`\`'), '\`')"; }
 
+# MySQL names the default roles of an account in CREATE USER, when those may not exist yet.
+without_default_roles() { sed 's/ DEFAULT ROLE .*` REQUIRE / REQUIRE /'; }
+
 # Runs the statements that the query $1 returns.
 run_generated() {
   statements=$(query -e "$1") || return

@@ -29,7 +29,7 @@ reset_accounts() {
   [ -z "$users" ] || printf '%s\n' "$users" | while IFS= read -r user; do
     today=$(query -e "$show_hashes SHOW CREATE USER $user")
     printf 'DROP USER %s;\n' "$user"
-    case $head in *"CREATE USER IF NOT EXISTS $user"[\ \;]*) printf '%s;\n' "$today" | sed 's/ DEFAULT ROLE .* REQUIRE / REQUIRE /' ;; esac
+    case $head in *"CREATE USER IF NOT EXISTS $user"[\ \;]*) printf '%s;\n' "$today" | without_default_roles ;; esac
   done
   query -e "SELECT CONCAT('DROP ROLE ', $account, ';') $accounts AND $is_role;
     SELECT 'REVOKE ALL PRIVILEGES, GRANT OPTION FROM PUBLIC;' FROM mysql.user WHERE user = 'PUBLIC'"
@@ -41,6 +41,8 @@ adapt() {
   # shellcheck disable=SC2016 # The backticks are SQL's quotes.
   sed -E '/^LOCK TABLES `.*` WRITE;$/d
     s/^(SET @OLD_AUTOCOMMIT=@@AUTOCOMMIT), @@AUTOCOMMIT=0;$/\1;/
+    # Otherwise a date such as 31 February, which an app may have stored, becomes zero.
+    s/^(.{8} SET @OLD_SQL_MODE=@@SQL_MODE, SQL_MODE=.)/\1ALLOW_INVALID_DATES,/
     /^-- Dump completed/,${
       s/^(GRANT .*`) (IDENTIFIED (BY PASSWORD|VIA)|OR)( [a-z0-9_]+| OR| USING| '\''[^'\'']*'\'')+/\1/
       ${/'"$last_line"'/a\

@@ -11,7 +11,7 @@ work() { psql_strict -d serfnode_restore -o /dev/null "$@"; }
 read_head() {
   start=$(dd bs=1 count=5 2>/dev/null)
   if [ "$start" = PGDMP ]; then
-    kind=custom covered="datname = current_setting('serfnode.name')"
+    kind=custom
     # The table of contents comes first, and pg_restore reads no further. The file keeps what was read.
     printf PGDMP >"$head"
     { printf PGDMP && tee /dev/fd/3 3>&1 >>"$head" 2>/dev/null; } | pg_restore --create --schema-only -f "$head.sql"
@@ -105,12 +105,20 @@ create_missing_roles() {
 }
 
 # Edits the statements of a dump, and never its rows: no row begins with \. or \c or \u.
+# shellcheck disable=SC2016 # The dollars are SQL's quotes.
 adapt() {
+  # The recipe of 1.18.0 left out POSTGRES_USER, which may have another name now.
+  owners='s/^-- Name: .*; Owner: ([A-Za-z0-9_]+)$/DO $x$ BEGIN CREATE ROLE "\1" SUPERUSER; EXCEPTION WHEN duplicate_object THEN END $x$;/'
+  [ "$kind" = recipe ] || owners=
   sed -E 's/^\\connect dbname=postgres$/\\connect serfnode_restore/
     / FROM stdin;$/,/^\\[.cu]/b
     s/^CREATE DATABASE "?postgres"? (WITH .*)/CREATE DATABASE serfnode_incoming \1 CALL public.retire('\''postgres'\''); DROP DATABASE serfnode_outgoing WITH (FORCE);/
     # A function in a constraint or an index may call another without naming its schema.
     s/^(SELECT pg_catalog.set_config\(.search_path., .)(., false\);)$/\1public\2/
+    # The owner of these must be a superuser, which it may no longer be.
+    s/^ALTER (EVENT TRIGGER|FOREIGN DATA WRAPPER) .* OWNER TO .*;$/DO $x$ BEGIN & EXCEPTION WHEN insufficient_privilege THEN END $x$;/
+    # A view of another server stays empty while that is out of reach, as it is for every scratch copy.
+    s/^REFRESH MATERIALIZED VIEW .*;$/DO $x$ BEGIN & EXCEPTION WHEN connection_exception OR object_not_in_prerequisite_state THEN RAISE WARNING $y$run later: %$y$, $y$&$y$; END $x$;/
     # The recipe of 1.18.0 emptied and loaded postgres in one transaction, which has too few locks for many tables.
     /^SELECT format\(.DROP SCHEMA %I CASCADE., nspname\) FROM pg_namespace$/,${
       /^SELECT format\(.DROP SCHEMA %I CASCADE/,/^-- (Name: |Data for Name: |PostgreSQL database dump complete)/{
@@ -118,7 +126,8 @@ adapt() {
         /^(COMMIT;|SET |SELECT pg_catalog.set_config|\\|--)/!d
       }
       /^-- PostgreSQL database dump complete$/,$s/^COMMIT;$/SET serfnode.dump = complete;/
-    }'
+    }
+    '"$owners"
 }
 
 # The last line of a whole dump sets serfnode.dump. So this also notices a failure earlier in the pipe.
@@ -140,10 +149,14 @@ SQL
 }
 
 # The container's own file system may be read-only.
-head=$(mktemp 2>/dev/null || mktemp -p /dev/shm)
+grants='' head=$(mktemp 2>/dev/null || mktemp -p /dev/shm)
 trap finish EXIT
 read_head
 libc=$(psql_strict -c "SELECT 'LOCALE_PROVIDER libc' WHERE current_setting('server_version_num')::int >= 150000")
+if [ "$kind" = recipe ]; then
+  # Such a dump does not say who owns and may use the database postgres, so that stays as it is.
+  grants=$(pg_dump -w --create --schema-only --exclude-schema='*' postgres | sed -nE '/^(ALTER DATABASE postgres OWNER|(GRANT|REVOKE) .* ON DATABASE) /p')
+fi
 prepare
 drop_databases
 if [ "$kind" = custom ]; then
@@ -152,4 +165,6 @@ if [ "$kind" = custom ]; then
 else
   replace_roles
   load
+  # Its role may be gone.
+  printf '%s\n' "$grants" | work -v ON_ERROR_STOP=0 2>/dev/null
 fi
