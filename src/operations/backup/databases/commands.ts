@@ -3,20 +3,24 @@ import { embedScript } from '../../../lib/embed-script.ts'
 
 const POSTGRES_LOGIN = embedScript('./postgres-login.sh', import.meta.url)
 const MARIADB_LOGIN = embedScript('./mariadb-login.sh', import.meta.url)
+const RUN_DUMP = embedScript('./run-dump.sh', import.meta.url)
 
 const shell = (...scripts: string[]): string[] => ['sh', '-ec', scripts.join('')]
 
-/** A dump writes to standard output, and a restore reads standard input. */
+/**
+ * A dump writes to standard output, and a restore reads standard input. Send a dump one line and keep
+ * its input open: then it ends, and releases its locks, as soon as the connection to it is lost.
+ */
 export const DATABASE_COMMANDS: Record<
   'postgres' | 'mariadb',
   { dump: string[]; restore: string[] }
 > = {
   postgres: {
-    dump: shell(POSTGRES_LOGIN, embedScript('./postgres-dump.sh', import.meta.url)),
+    dump: shell(POSTGRES_LOGIN, embedScript('./postgres-dump.sh', import.meta.url), RUN_DUMP),
     restore: shell(POSTGRES_LOGIN, embedScript('./postgres-restore.sh', import.meta.url)),
   },
   mariadb: {
-    dump: shell(MARIADB_LOGIN, embedScript('./mariadb-dump.sh', import.meta.url)),
+    dump: shell(MARIADB_LOGIN, embedScript('./mariadb-dump.sh', import.meta.url), RUN_DUMP),
     restore: shell(MARIADB_LOGIN, embedScript('./mariadb-restore.sh', import.meta.url)),
   },
 }

@@ -1,13 +1,20 @@
 # Prints all roles and databases as a script for psql. pg_dumpall alone would leave out the settings and
-# grants of postgres and template1, and every database that allows no connections.
+# grants of postgres and template1, and every database that allows no connections. run-dump.sh follows.
 postgres_login
 maintenance=$PGDATABASE
+export PGAPPNAME=serfnode-dump
+
+find_lock_waiter() {
+  psql_strict -c "SELECT pid FROM pg_stat_activity WHERE application_name = '$PGAPPNAME'
+    AND wait_event_type = 'Lock' AND query_start < now() - interval '1 minute' LIMIT 1"
+}
+cancel_query() { psql_strict -c "SELECT pg_cancel_backend($1)"; }
 
 dump_database() {
   # pg_dump never spells the line like this, so the restore knows that a database begins.
   printf '%s\n' '\connect dbname=postgres'
   # A new server lacks the folders of tablespaces.
-  pg_dump -w --create --quote-all-identifiers --no-tablespaces --lock-wait-timeout=60s
+  pg_dump -w --create --quote-all-identifiers --no-tablespaces
 }
 
 allow_connections() {
@@ -24,8 +31,10 @@ dump_closed_database() (
   allow_connections false ''
 )
 
-echo '-- Serfnode: all roles and databases'
-pg_dumpall -w --roles-only --quote-all-identifiers
-each_database datallowconn dump_database
-each_database 'NOT datallowconn' dump_closed_database
-echo "SET serfnode.dump = 'complete';"
+print_dump() {
+  echo '-- Serfnode: all roles and databases'
+  pg_dumpall -w --roles-only --quote-all-identifiers
+  each_database datallowconn dump_database
+  each_database 'NOT datallowconn' dump_closed_database
+  echo "SET serfnode.dump = 'complete';"
+}
