@@ -49,7 +49,7 @@ describe('a fix to a recipe reaches a project that 1.18.0 wrote', { skip: noLab(
       await rm(folder, { recursive: true })
     }
     await follow(`sed -i s/debian:trixie-slim/${base}/ postgres/Dockerfile
-      sed -i 's/max_connections: 100/max_connections: 77/' postgres/settings.yml
+      sed -i 's/max_connections: 100/max_connections: 200/' postgres/settings.yml
       sed -i s/db-member/orders/ postgres/compose.yaml
       chmod -R a+r,go-w postgres; grep -rl '^#!' postgres | xargs chmod 755`)
     server = app.lab.host('h1')
@@ -66,8 +66,8 @@ describe('a fix to a recipe reaches a project that 1.18.0 wrote', { skip: noLab(
     await app.untilWhole([server])
     const [db, etcd] = await listContainers()
     assert.deepEqual([db === before[0], etcd === before[1]], [false, true])
-    assert.equal(await app.sql('show max_connections;'), '77')
-    assert.equal(await app.sql('show max_locks_per_transaction;'), '1329')
+    assert.equal(await app.sql('show max_connections;'), '200')
+    assert.equal(await app.sql('show max_locks_per_transaction;'), '512')
     await app.assertNothingLost()
   })
 
