@@ -42,7 +42,8 @@ const openRepository = (
       commands.push(command)
       failIfTold(command)
       if (command !== 'forget' || storage.ignoresRemovals) return
-      assert.ok(ids.length > 0 && !ids.includes('--prune'), 'forget takes only snapshots')
+      const isStored = (id: string) => state.snapshots.some((each) => each.id === id)
+      assert.ok(ids.length > 0 && ids.every(isStored), 'forget takes only stored snapshots')
       state.snapshots = state.snapshots.filter(({ id }) => !ids.includes(id))
     },
   })
