@@ -49,12 +49,14 @@ const standIn = async (t: TestContext, script: string, patienceMs?: number) => {
   }
 }
 
+/** Its chunk is more than the pipes hold, and no second one comes. */
 const endlessDump = () => {
   const state = { hasBegun: false, hasEnded: false }
   async function* chunks() {
     state.hasBegun = true
     try {
-      for (;;) yield Buffer.alloc(65_536)
+      yield Buffer.alloc(50_000_000)
+      await new Promise(() => {})
     } finally {
       await pause(50)
       state.hasEnded = true
@@ -120,7 +122,7 @@ describe('storing with restic', () => {
   test('names the first refusal, and has ended a source that was blocked in a write', async (t) => {
     const { restic } = await standIn(
       t,
-      `feed "$@" | { head -c 1 >/dev/null; printf '%s\\n' '${REFUSED} secret' 'Save(<data/0b>) failed: later' >&2; cat >/dev/null; }`,
+      `feed "$@" | { head -c 1 >/dev/null; printf '%s\\n' '${REFUSED} secret' 'Save(<data/0b>) failed: later' >&2; sleep 0.5; }`,
     )
     const { state, chunks } = endlessDump()
     await assert.rejects(restic.store('db.dump', [], chunks), {

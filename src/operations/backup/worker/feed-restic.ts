@@ -45,7 +45,9 @@ export const feedRestic = async (
   try {
     for await (const chunk of source) {
       waitsForRestic = true
-      if (await new Promise((resolve) => data.write(chunk, resolve))) return
+      await new Promise((resolve) => data.write(chunk, resolve))
+      // A write that was pending when its pipe was destroyed reports no error.
+      if (!data.writable) return
       waitsForRestic = false
     }
     done.write('\n')
