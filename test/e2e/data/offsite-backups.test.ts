@@ -48,6 +48,7 @@ const shop = (receiver: string) => ({
       ...bash(ENGINES.pg.serve),
       ...ENGINES.pg.options,
       stop_signal: 'SIGINT',
+      environment: { PGDATA: '/data' },
       volumes: ['data:/data'],
       deploy: on('h1', 'h4'),
     },
@@ -178,12 +179,11 @@ describe('off-site backups of a shop on three hosts', { skip: noLab() }, () => {
     command.stderr.on('data', (text) => {
       output += text
     })
-    await untilMatch(() => output, /shop_uploads.*: imported/)
+    await untilMatch(() => output, /\bshop_uploads.*: imported/)
     await Promise.all([once(command, 'close'), signalCommand(command, 'SIGINT')])
     await assert.rejects(readFiles(), /stopped manually/)
-    const [, undo, start] =
-      /mix of old and new\n.*earlier data with: (.*)\n.*stopped: (.*)/.exec(output) ?? []
-    await follow(`${undo} --yes --discard-current; ${start}`)
+    const [, undo] = /mix of old and new.*\n.*earlier data, and start them: (.*)/.exec(output) ?? []
+    await follow(`${undo} --yes`)
     assert.deepEqual(
       [await readOrders(), await inService('web', 'wc -c </uploads/picture')],
       ['1', '1'],

@@ -3,8 +3,8 @@
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { MARIADB } from '../../support/lab/mariadb-recipe.ts'
-import { POSTGRES } from '../../support/lab/postgres-recipe.ts'
+import { findWriter, MARIADB } from '../../support/lab/mariadb-recipe.ts'
+import { findPrimary, POSTGRES } from '../../support/lab/postgres-recipe.ts'
 import {
   openReplicatedDatabase,
   PROJECT,
@@ -17,6 +17,7 @@ import { buildBackupImage, startS3Server } from '../../support/lab/s3-server.ts'
 const RECIPES = [
   {
     adapter: POSTGRES,
+    find: findPrimary,
     setUp: `on-primary psql -qc "create role blog login password 'p'" -c 'create database "My blog" owner blog' -c "alter database postgres set work_mem = '5MB'"
       on-primary env PGUSER=blog PGPASSWORD=p psql -qc "create table posts as select 'café' as title" 'My blog'`,
     read: `on-primary env PGUSER=blog PGPASSWORD=p psql -Atc 'table posts' 'My blog'; on-primary psql -Atc 'show work_mem'`,
@@ -24,6 +25,7 @@ const RECIPES = [
   },
   {
     adapter: MARIADB,
+    find: findWriter,
     setUp: `mariadb --default-character-set=utf8mb4 -e "create database blog; create table blog.posts (title varchar(9) primary key); insert into blog.posts values ('café');
       create role reader; grant select on blog.posts to reader; create user blog identified by 'p'; grant reader to blog; set default role reader for blog"`,
     read: `MYSQL_PWD=p mariadb --default-character-set=utf8mb4 -h 127.0.0.1 -u blog -Ne 'select title from blog.posts'`,
@@ -31,15 +33,15 @@ const RECIPES = [
   },
 ]
 
-for (const { adapter, setUp, read, expected } of RECIPES)
+for (const { adapter, find, setUp, read, expected } of RECIPES)
   describe(`a backup of the recipe ${adapter.recipe}`, { skip: noLab() }, () => {
     let app: ReplicatedDatabase
 
-    const inDatabase = async (script: string) => {
+    const inDatabase = async (script: string, service = 'db') => {
       const { code, stdout, output } = await app.trySerfnode(
         'exec',
         '-T',
-        'db',
+        service,
         'sh',
         '-ec',
         script,
@@ -64,7 +66,10 @@ for (const { adapter, setUp, read, expected } of RECIPES)
 
     test('replaces what was changed since, while all members run', async () => {
       await app.sql("insert into entries values ('kept');")
-      assert.match(await app.serfnode('backup', 'now'), /stored db\.dump.*is complete/s)
+      assert.match(await app.serfnode('backup', 'now'), /stored db\.dump.*loaded db\.dump into the scratch copy.*is complete/s)
+      // Its first member is no longer the primary.
+      await app.serfnode('restart', `db.${(await app.containerOn(await find(app), 'db')).at(-1)}`)
+      await app.untilWhole()
       await app.sql(
         "delete from entries where id = 'kept'; create table later (id int primary key);",
       )
@@ -72,6 +77,24 @@ for (const { adapter, setUp, read, expected } of RECIPES)
       await app.untilWhole()
       assert.equal(await app.sql("select id from entries where id = 'kept';"), 'kept')
       await assert.rejects(app.sql('select * from later;'), /exist/)
+    })
+
+    test('gives a project of another name one member with the data, which `up` grows to three', async () => {
+      await app.serfnode('backup', 'restore', '--as', 'staging')
+      assert.equal(await inDatabase(read, 'staging/db'), expected)
+      await app.serfnode('up', '-p', 'staging', ...Object.keys(adapter.services))
+      assert.equal(await inDatabase(read, 'staging/db.3'), expected)
+      await app.serfnode('down', '-v', '--yes', '-p', 'staging')
+    })
+
+    test("is complete although the primary's member freezes as it begins", async () => {
+      const primary = await find(app)
+      const member = await app.containerOn(primary, 'db')
+      await primary.docker('pause', member)
+      const output = await app.serfnode('backup', 'now')
+      assert.match(output, /is complete/)
+      await primary.docker('unpause', member)
+      await app.untilWhole()
     })
 
     test('brings all databases and accounts to new members', async () => {

@@ -6,6 +6,9 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { shellQuote } from '../../../src/lib/strings.ts'
+import { snippet } from '../../support/docs.ts'
+import { untilEqual } from '../../support/eventually.ts'
+import { wipeHost } from '../../support/lab/wipe.ts'
 import { PACKAGE_FILE } from '../../support/lab/laptop.ts'
 import { type LabReboots, REBOOT_FLAGS, serveReboots } from '../../support/lab/reboots.ts'
 import { noLab } from '../../support/lab/requirements.ts'
@@ -112,5 +115,19 @@ describe('the shop on three servers, with backups in a bucket', { skip: noLab() 
       lost.filter(({ item }) => !dump.includes(`\t${item}\t`)),
       [],
     )
+  })
+
+  test('after the loss of all servers, the commands of the guide bring the shop back on empty ones', async () => {
+    const orders = (await customer.readStored()).map(({ item }) => item)
+    await shell('serfnode backup now')
+    await Promise.all(rented.servers.map(wipeHost))
+    for (const server of rented.servers)
+      await server.exec(['sh', '-ec', 'docker network prune -f; rm -rf /srv/serfnode'])
+    const guide = snippet('data/backups.md', 'Restore after losing all hosts', 'sh')
+    await rented.follow(`serfnode context rm shop\n${guide.replaceAll('203.0.113.2', '203.0.113.1')}`)
+    await untilEqual(() => shell(`${CURL}${picture}`), 'pixels')
+    const restored = (await customer.readStored()).map(({ item }) => item)
+    assert.deepEqual(orders.filter((item) => !restored.includes(item)), [])
+    await rented.untilProtected()
   })
 })
