@@ -51,8 +51,8 @@ export const readBackupSettings = async (
   }
 }
 
-const toDumpSettings = ({ type, dump = [], restore = [], ...rest }: ComposeDump): DumpSettings => ({
-  ...(type ? DATABASE_COMMANDS[type] : { dump, restore }),
+const toDumpSettings = ({ dump = [], restore = [], ...rest }: ComposeDump): DumpSettings => ({
+  ...(rest.type ? DATABASE_COMMANDS[rest.type] : { dump, restore }),
   ...rest,
 })
 

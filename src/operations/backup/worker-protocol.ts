@@ -30,7 +30,7 @@ export type SaveRequest = {
 }
 
 export type WorkerRequests = {
-  list: object
+  list: { skipsUnreadable?: boolean }
   index: { backup: Backup }
   verify: { parts: readonly BackupPart[] }
   store: SaveRequest

@@ -15,6 +15,8 @@ export const DATABASE_TYPES = ['postgres', 'mariadb'] as const
 export type DatabaseType = (typeof DATABASE_TYPES)[number]
 
 const DumpSettingsSchema = v.object({
+  /** The commands are Serfnode's. */
+  type: v.optional(v.picklist(DATABASE_TYPES)),
   dump: StringListSchema,
   restore: StringListSchema,
   /** Paths in the container. Read it with `isDumped`. */

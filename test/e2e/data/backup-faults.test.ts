@@ -109,7 +109,6 @@ describe('backups to a real S3 server', { skip: noLab() }, () => {
   })
 
   test('fail when the bucket is full, which can still be restored from', async () => {
-    await deploy({ timeout: '40s' })
     await s3.fill(20)
     await upload(50)
     await assertFails(/no space left on device|minimum free drive threshold/, async () => {
@@ -119,7 +118,7 @@ describe('backups to a real S3 server', { skip: noLab() }, () => {
   })
 
   test('fail when the server vanishes halfway', async () => {
-    await deploy({ timeout: '40s', options: ['--limit-upload=5000'] })
+    await deploy({ options: ['--limit-upload=5000'] })
     await upload(100)
     const readBytes = async () =>
       Number(await lab.host('h2').exec(['sh', '-c', `du -sb ${s3.folder}/data | cut -f1`]))

@@ -23,7 +23,8 @@ describe('a shop with one PostgreSQL, and a blog that uses it too', { skip: noLa
   let h1: LabHost
   let s3: S3Server
 
-  const follow = (commands: string) => followGuide(h1, `exec 2>&1 </dev/null\n${commands}`, s3.resticEnv)
+  const follow = (commands: string) =>
+    followGuide(h1, `exec 2>&1 </dev/null\n${commands}`, s3.resticEnv)
   const deploy = (backup: unknown = 'postgres', column = 'one') =>
     up(h1, {
       'x-serfnode': { backup: s3.settings },
@@ -36,18 +37,38 @@ describe('a shop with one PostgreSQL, and a blog that uses it too', { skip: noLa
           'x-serfnode': { backup },
         },
         migrate: {
-          ...bash(`psql -h db -U postgres -c 'create table if not exists orders (id int); alter table orders add if not exists ${column} int'`),
+          ...bash(
+            `psql -h db -U postgres -c 'create table if not exists orders (id int); alter table orders add if not exists ${column} int'`,
+          ),
           depends_on: ['db'],
         },
-        web: { ...bash('sleep infinity'), depends_on: { migrate: { condition: 'service_completed_successfully' } } },
+        web: {
+          ...bash('sleep infinity'),
+          depends_on: { migrate: { condition: 'service_completed_successfully' } },
+        },
       },
       volumes: { data: {} },
     })
   const sql = (statement: string, project = 'shop') =>
     h1.docker('exec', `${project}-db-1`, 'psql', '-U', 'postgres', '-qAtc', statement)
-  const readStarts = () => h1.docker('inspect', '-f', '{{.State.Running}} {{.State.StartedAt}}', 'shop-web-1', 'blog-web-1')
+  const readStarts = () =>
+    h1.docker(
+      'inspect',
+      '-f',
+      '{{.State.Running}} {{.State.StartedAt}}',
+      'shop-web-1',
+      'blog-web-1',
+    )
   const assertNoCopy = () =>
-    untilEqual(() => h1.exec(['sh', '-c', '{ docker ps -a; docker volume ls; docker network ls; } | grep -E "serfnode-(rehearsal|restore)" || true']), '')
+    untilEqual(
+      () =>
+        h1.exec([
+          'sh',
+          '-c',
+          '{ docker ps -a; docker volume ls; docker network ls; } | grep -E "serfnode-(rehearsal|restore)" || true',
+        ]),
+      '',
+    )
 
   before(async () => {
     await buildDatabases()
@@ -55,7 +76,9 @@ describe('a shop with one PostgreSQL, and a blog that uses it too', { skip: noLa
     h1 = lab.host('h1')
     s3 = await startS3Server(lab.host('h2'))
     await deploy()
-    const blog = { services: { web: { ...bash('sleep infinity'), environment: { PGHOST: 'db.shop.serf' } } } }
+    const blog = {
+      services: { web: { ...bash('sleep infinity'), environment: { PGHOST: 'db.shop.serf' } } },
+    }
     await h1.write('/srv/blog/compose.yaml', JSON.stringify(blog))
     await follow('echo report >exports/january; serfnode up -f /srv/blog/compose.yaml')
     await sql('insert into orders select generate_series(1, 1000)')
@@ -63,7 +86,10 @@ describe('a shop with one PostgreSQL, and a blog that uses it too', { skip: noLa
   after(() => lab?.close())
 
   test('the first backup is loaded into a copy, of which nothing stays', async () => {
-    assert.match(await follow('serfnode backup now; serfnode backup ls'), /loaded db.dump into the scratch copy.*a rehearsal has loaded db/s)
+    assert.match(
+      await follow('serfnode backup now; serfnode backup ls'),
+      /loaded db.dump into the scratch copy.*a rehearsal has loaded db/s,
+    )
     await assertNoCopy()
   })
 
@@ -73,25 +99,42 @@ describe('a shop with one PostgreSQL, and a blog that uses it too', { skip: noLa
     await follow('echo later >exports/january')
     await assert.rejects(follow('serfnode backup restore'), /web, blog\/web, db will be stopped/)
     const output = await follow('serfnode backup restore --yes')
-    assert.deepEqual([await sql('select count(*), count(two) from orders'), await follow('cat exports/*')], ['1000|0', 'report'])
+    assert.deepEqual(
+      [await sql('select count(*), count(two) from orders'), await follow('cat exports/*')],
+      ['1000|0', 'report'],
+    )
     assert.match(await readStarts(), /^true .*\ntrue /)
 
-    await follow(`${/to return to the present data later: (.*)/.exec(output)?.[1]} --yes --skip-rehearsal`)
-    assert.deepEqual([await sql('select count(*) from orders'), await follow('cat exports/*')], ['1', 'later'])
+    await follow(
+      `${/to return to the present data later: (.*)/.exec(output)?.[1]} --yes --skip-rehearsal`,
+    )
+    assert.deepEqual(
+      [await sql('select count(*) from orders'), await follow('cat exports/*')],
+      ['1', 'later'],
+    )
     await assertNoCopy()
   })
 
   test('another name gets the data in a copy that cannot reach the shop, and its own backups', async () => {
     await follow('serfnode backup restore --as lookup')
-    assert.deepEqual([await sql('select count(*) from orders', 'lookup'), await sql('select count(*) from orders')], ['1000', '1'])
+    assert.deepEqual(
+      [
+        await sql('select count(*) from orders', 'lookup'),
+        await sql('select count(*) from orders'),
+      ],
+      ['1000', '1'],
+    )
     const inCopy = (script: string) => follow(`serfnode exec -T lookup/db sh -c '${script}'`)
     assert.equal(await inCopy('cat /exports/january; echo changed >/exports/january'), 'report')
     assert.equal(await follow('cat exports/*'), 'later')
     const address = await h1.docker('exec', 'shop-db-1', 'hostname', '-i')
-    for (const name of ['db.shop.serf', address]) await assert.rejects(inCopy(`pg_isready -t 2 -h ${name}`), /no response/)
+    for (const name of ['db.shop.serf', address])
+      await assert.rejects(inCopy(`pg_isready -t 2 -h ${name}`), /no response/)
 
     const ofShop = await follow('serfnode backup ls --json')
-    await follow('mkdir /srv/lookup; cp compose.yaml /srv/lookup; cd /srv/lookup; serfnode up --allow-new-folders; serfnode backup now')
+    await follow(
+      'mkdir /srv/lookup; cp compose.yaml /srv/lookup; cd /srv/lookup; serfnode up --allow-new-folders; serfnode backup now',
+    )
     assert.equal(await sql('select count(*) from orders', 'lookup'), '1000')
     assert.equal(await follow('serfnode backup ls --json'), ofShop)
     await follow('serfnode down -v -p lookup --yes')
@@ -99,7 +142,10 @@ describe('a shop with one PostgreSQL, and a blog that uses it too', { skip: noLa
 
   test('a dump of the wrong database fails the rehearsal that its new command makes due', async () => {
     await deploy({ dump: DUMP_OF('template1'), restore: LOAD })
-    await assert.rejects(follow('serfnode backup now'), /the dump of db loads, but lacks the data of postgres.public/)
+    await assert.rejects(
+      follow('serfnode backup now'),
+      /the dump of db loads, but lacks the data of postgres.public/,
+    )
     await assertNoCopy()
   })
 
@@ -110,23 +156,36 @@ describe('a shop with one PostgreSQL, and a blog that uses it too', { skip: noLa
     await follow('serfnode backup now')
     await sql('insert into orders values (2)')
     await h1.docker('exec', 'shop-db-1', 'touch', '/tmp/fail')
-    await assert.rejects(follow('serfnode backup restore --yes'), /exited with code 4.*run on the data that they had/s)
+    await assert.rejects(
+      follow('serfnode backup restore --yes'),
+      /exited with code 4.*run on the data that they had/s,
+    )
     assert.equal(await sql('select count(*) from orders'), '2')
 
     const starts = await readStarts()
     assert.match(starts, /^true .*\ntrue /)
     await sql('create view totals as select count(*) from orders')
-    await assert.rejects(follow('serfnode backup restore --yes'), /failed its rehearsal.*cannot drop table.*nothing was replaced/s)
+    await assert.rejects(
+      follow('serfnode backup restore --yes'),
+      /failed its rehearsal.*cannot drop table.*nothing was replaced/s,
+    )
     assert.equal(await readStarts(), starts)
     await assertNoCopy()
   })
 
   test('a lock of another program refuses a restore before it stops anything', async () => {
     const starts = await readStarts()
-    await follow('restic check --no-cache --read-data --limit-download=1 >/dev/null 2>&1 & echo $! >/srv/check.pid')
-    await eventually(async () => assert.notEqual(await follow('restic list locks --no-lock -q'), ''))
+    await follow(
+      'restic check --no-cache --read-data --limit-download=1 >/dev/null 2>&1 & echo $! >/srv/check.pid',
+    )
+    await eventually(async () =>
+      assert.notEqual(await follow('restic list locks --no-lock -q'), ''),
+    )
     await follow('kill -STOP $(cat /srv/check.pid)')
-    await assert.rejects(follow('serfnode backup restore --yes'), /cannot save the present data.*locked/s)
+    await assert.rejects(
+      follow('serfnode backup restore --yes'),
+      /cannot save the present data.*locked/s,
+    )
     assert.equal(await readStarts(), starts)
   })
 })

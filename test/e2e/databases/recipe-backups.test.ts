@@ -66,7 +66,10 @@ for (const { adapter, find, setUp, read, expected } of RECIPES)
 
     test('replaces what was changed since, while all members run', async () => {
       await app.sql("insert into entries values ('kept');")
-      assert.match(await app.serfnode('backup', 'now'), /stored db\.dump.*loaded db\.dump into the scratch copy.*is complete/s)
+      assert.match(
+        await app.serfnode('backup', 'now'),
+        /stored db\.dump.*loaded db\.dump into the scratch copy.*is complete/s,
+      )
       // Its first member is no longer the primary.
       await app.serfnode('restart', `db.${(await app.containerOn(await find(app), 'db')).at(-1)}`)
       await app.untilWhole()

@@ -8,12 +8,12 @@ import { after, before, describe, test } from 'node:test'
 import { shellQuote } from '../../../src/lib/strings.ts'
 import { snippet } from '../../support/docs.ts'
 import { untilEqual } from '../../support/eventually.ts'
-import { wipeHost } from '../../support/lab/wipe.ts'
 import { PACKAGE_FILE } from '../../support/lab/laptop.ts'
 import { type LabReboots, REBOOT_FLAGS, serveReboots } from '../../support/lab/reboots.ts'
 import { noLab } from '../../support/lab/requirements.ts'
 import { buildBackupImage, type S3Server, startS3Server } from '../../support/lab/s3-server.ts'
 import { publicAddress } from '../../support/lab/server-networks.ts'
+import { wipeHost } from '../../support/lab/wipe.ts'
 import { reportCosts } from '../../support/shop/cost-report.ts'
 import { type Customer, startOrdering } from '../../support/shop/orders.ts'
 import { DOMAIN, openRentedServers, type RentedServers } from '../../support/shop/rented-servers.ts'
@@ -124,10 +124,15 @@ describe('the shop on three servers, with backups in a bucket', { skip: noLab() 
     for (const server of rented.servers)
       await server.exec(['sh', '-ec', 'docker network prune -f; rm -rf /srv/serfnode'])
     const guide = snippet('data/backups.md', 'Restore after losing all hosts', 'sh')
-    await rented.follow(`serfnode context rm shop\n${guide.replaceAll('203.0.113.2', '203.0.113.1')}`)
+    await rented.follow(
+      `serfnode context rm shop\n${guide.replaceAll('203.0.113.2', '203.0.113.1')}`,
+    )
     await untilEqual(() => shell(`${CURL}${picture}`), 'pixels')
     const restored = (await customer.readStored()).map(({ item }) => item)
-    assert.deepEqual(orders.filter((item) => !restored.includes(item)), [])
+    assert.deepEqual(
+      orders.filter((item) => !restored.includes(item)),
+      [],
+    )
     await rented.untilProtected()
   })
 })

@@ -3,7 +3,8 @@ import { describe, test } from 'node:test'
 import { planOutage } from '../../../src/operations/backup/restore/plan-outage.ts'
 import { mount, SETTINGS, service, specsOf } from './fixtures.ts'
 
-const AFTER = (job: string) => `depends_on: { ${job}: { condition: service_completed_successfully } }`
+const AFTER = (job: string) =>
+  `depends_on: { ${job}: { condition: service_completed_successfully } }`
 const SHOP = await specsOf(`
 services:
   etcd: { image: app }
@@ -28,12 +29,17 @@ services:
 networks: { back: }
 volumes: { data: , uploads: }`)
 
-const COMMANDS = Object.fromEntries(['db', 'queue', 'wiki'].map((name) => [name, SETTINGS.commands['db']]))
+const COMMANDS = Object.fromEntries(
+  ['db', 'queue', 'wiki'].map((name) => [name, SETTINGS.commands['db']]),
+)
 const DUMP = { dumped: ['db'] }
 const UPLOADS = { withFiles: ['web'], sets: [{ services: ['web'], volumes: ['shop_uploads'] }] }
 const MEDIA = { withFiles: ['web'], paths: [{ path: './media' }] }
 
-const plan = (restored: object, { isWhole = false, others = {}, states = {} as Record<string, string | undefined> } = {}) => {
+const plan = (
+  restored: object,
+  { isWhole = false, others = {}, states = {} as Record<string, string | undefined> } = {},
+) => {
   const specs = new Map([
     ...Object.entries(SHOP).map(([name, spec]) => [`shop/${name}`, spec] as const),
     ...Object.entries(others).map(([name, spec]) => [`blog/${name}`, spec] as const),
@@ -58,7 +64,8 @@ const plan = (restored: object, { isWhole = false, others = {}, states = {} as R
 describe('the outage of a restore', () => {
   test('for a dump has every service and job but the database, other databases, and what those need', () => {
     assert.deepEqual(plan(DUMP), {
-      writers: 'prepare migrate assets web worker thumbs monitor wiki report paused serfnode-backup',
+      writers:
+        'prepare migrate assets web worker thumbs monitor wiki report paused serfnode-backup',
       databases: '',
       running: 'web.1 worker.1 thumbs.1 monitor.1 wiki.1 report serfnode-backup',
       migrations: 'prepare migrate assets',
@@ -85,7 +92,10 @@ describe('the outage of a restore', () => {
   test('has a database whose files are replaced, and its migration follows', () => {
     const files = { withFiles: ['db'], sets: [{ services: ['db'], volumes: ['anonymous'] }] }
     const { writers, databases, migrations } = plan(files)
-    assert.deepEqual([writers, databases, migrations], ['db serfnode-backup', '', 'prepare migrate'])
+    assert.deepEqual(
+      [writers, databases, migrations],
+      ['db serfnode-backup', '', 'prepare migrate'],
+    )
     const both = plan({ ...files, ...DUMP })
     assert.deepEqual([both['databases'], both['running']?.split(' ')[0]], ['db', 'db.1'])
     assert.doesNotMatch(both['writers'] ?? '', /db/)
@@ -112,7 +122,10 @@ services:
 networks: { back: { name: shop_back, external: true } }
 volumes: { uploads: { name: shop_uploads, external: true } }`)
     Object.assign(others['by-file'] ?? {}, { files: [{ content: btoa('host = db.shop.serf') }] })
-    const ofBlog = (restored: object, key = 'writers') => plan(restored, { others })[key]?.match(/(?<=blog\/)\S+/g)?.join(' ')
+    const ofBlog = (restored: object, key = 'writers') =>
+      plan(restored, { others })
+        [key]?.match(/(?<=blog\/)\S+/g)
+        ?.join(' ')
     assert.equal(ofBlog(DUMP), 'by-name by-alias by-network by-file')
     assert.equal(ofBlog(DUMP, 'migrations'), 'schema')
     assert.deepEqual([ofBlog(UPLOADS), ofBlog(MEDIA)], ['by-volume', 'by-folder'])

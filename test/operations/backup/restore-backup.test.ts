@@ -40,7 +40,8 @@ const restore = async ({
     settings: { ...SETTINGS, ...settings },
     source,
     actions: { ...shop.actions, observe },
-    hasLeftData: async (paths: string[]) => left.some((each) => each === 'a volume' || paths.includes(each)),
+    hasLeftData: async (paths: string[]) =>
+      left.some((each) => each === 'a volume' || paths.includes(each)),
     makeSpecs: async (services: string[]) => `specs of ${services}`,
   }
   const consent = async (question: string) => {
@@ -68,13 +69,18 @@ describe('backup restore', () => {
       `in shop, these will be replaced by backup ${ID} of ${ID}:30:00Z, 100B: shop_uploads, ./media, the data of db; migrate, cache, report, web, blog/web will be stopped meanwhile; the present data is saved first`,
     ])
     assert.ok(isUnchanged && running.has('shop/web'))
-    const [discarding] = (await restore({ deployed: [], left: ['a volume'], request: { discardCurrent: true } })).questions
+    const [discarding] = (
+      await restore({ deployed: [], left: ['a volume'], request: { discardCurrent: true } })
+    ).questions
     assert.match(discarding ?? '', /of db; of the present data, only that in volumes is kept$/)
   })
 
   test('asks after `down` too, for a folder as for a volume, but not on new servers', async () => {
     const count = async (left: string[]) => (await restore({ deployed: [], left })).questions.length
-    assert.deepEqual([await count(['./media']), await count(['a volume']), await count([])], [1, 1, 0])
+    assert.deepEqual(
+      [await count(['./media']), await count(['a volume']), await count([])],
+      [1, 1, 0],
+    )
   })
 
   test('says what it has restored, and gives advice for the same project', async () => {
@@ -83,20 +89,33 @@ describe('backup restore', () => {
       'to return to the present data later: serfnode backup restore -p shop --from undo1',
       'restored shop_uploads, ./media, the data of db',
     ])
-    for (const deployed of [[], SHOP_KEYS.filter((name) => name !== 'web'), SHOP_KEYS.filter((name) => name !== 'report')])
-      assert.match((await restore({ deployed, request: { flags } })).lines.at(-1) ?? '', /; start its services with: serfnode up -p shop$/)
+    for (const deployed of [
+      [],
+      SHOP_KEYS.filter((name) => name !== 'web'),
+      SHOP_KEYS.filter((name) => name !== 'report'),
+    ])
+      assert.match(
+        (await restore({ deployed, request: { flags } })).lines.at(-1) ?? '',
+        /; start its services with: serfnode up -p shop$/,
+      )
   })
 
   test('warns of what the backup lacks, and of a failed rehearsal', async () => {
     const index = { missing: [{ services: ['web'], what: 'shop_cache', reason: 'it is lost' }] }
     const { lines } = await restore({ index, backup: { has_failed_rehearsal: true } })
-    assert.match(lines.join('\n'), /^warning: the backup lacks shop_cache.*\nwarning: .* failed its rehearsal.*, but not all data of web$/s)
-    const warnings = async (service: string) => (await restore({ index, request: { service } })).lines.join().match(/warning/g)?.length
+    assert.match(
+      lines.join('\n'),
+      /^warning: the backup lacks shop_cache.*\nwarning: .* failed its rehearsal.*, but not all data of web$/s,
+    )
+    const warnings = async (service: string) =>
+      (await restore({ index, request: { service } })).lines.join().match(/warning/g)?.length
     assert.deepEqual([await warnings('db'), await warnings('web')], [undefined, 1])
   })
 
   test("is refused for another folder's app, and for a path that no service writes to any more", async () => {
-    const other = await restore({ project: await loadProject('services: { blog: { image: app } }') })
+    const other = await restore({
+      project: await loadProject('services: { blog: { image: app } }'),
+    })
     assert.match(other.refusal, /has no service of this file/)
     for (const edited of ['"./media:/media:ro"', '"./other:/media"']) {
       const project = await loadProject(SHOP.replace('"./media:/media"', edited))
@@ -110,22 +129,46 @@ describe('backup restore', () => {
 })
 
 describe('backup restore --as', () => {
-  const ORIGINAL = ['live/db', 'live/web'].map((key): [string, unknown] => [key, { needs: [], placement: { volumes: [] }, host: {}, files: [] }])
+  const ORIGINAL = ['live/db', 'live/web'].map((key): [string, unknown] => [
+    key,
+    { needs: [], placement: { volumes: [] }, host: {}, files: [] },
+  ])
 
   test('makes a scratch copy that stays, of the deployed services or else of those in the file', async () => {
-    const { copies, questions, isUnchanged, lines } = await restore({ as: true, deployed: [], left: ['./media'], otherSpecs: ORIGINAL })
+    const { copies, questions, isUnchanged, lines } = await restore({
+      as: true,
+      deployed: [],
+      left: ['./media'],
+      otherSpecs: ORIGINAL,
+    })
     const [db, uploads, media] = INDEX.parts
-    assert.deepEqual(copies, [{ name: 'shop', services: ['web', 'db'], parts: [uploads, media, db], specs: undefined, isKept: true }])
+    assert.deepEqual(copies, [
+      {
+        name: 'shop',
+        services: ['web', 'db'],
+        parts: [uploads, media, db],
+        specs: undefined,
+        isKept: true,
+      },
+    ])
     assert.ok(isUnchanged && questions.length === 0)
-    assert.match(lines.at(-1) ?? '', /of db as shop; .*serfnode exec shop\/db sh; .*serfnode down -v -p shop$/)
+    assert.match(
+      lines.at(-1) ?? '',
+      /of db as shop; .*serfnode exec shop\/db sh; .*serfnode down -v -p shop$/,
+    )
     const alone = await restore({ as: true, deployed: [], otherSpecs: ORIGINAL.slice(1) })
     assert.equal(alone.copies[0]?.['specs'], 'specs of web,db')
     const project = await loadProject('services: { db: { image: app } }')
-    assert.deepEqual((await restore({ as: true, deployed: [], project })).copies[0]?.['services'], ['db'])
+    assert.deepEqual((await restore({ as: true, deployed: [], project })).copies[0]?.['services'], [
+      'db',
+    ])
   })
 
   test('replaces the data of a project that is deployed, and can undo that', async () => {
-    const { data, questions, copies, lines } = await restore({ as: true, deployed: SHOP_KEYS.filter((name) => name !== 'report') })
+    const { data, questions, copies, lines } = await restore({
+      as: true,
+      deployed: SHOP_KEYS.filter((name) => name !== 'report'),
+    })
     assert.deepEqual([data['db'], questions.length, copies], ['old', 1, []])
     assert.match(lines.at(-1) ?? '', /of db as shop$/)
     const request = { from: '2027-01-02T03' }
@@ -137,9 +180,15 @@ describe('backup restore --as', () => {
     const sharing = { ...(ORIGINAL[1]?.[1] as object), placement: { volumes: ['shop_uploads'] } }
     for (const [changes, cause] of [
       [{ as: false, request: { as: PROJECT } }, /that is the name of this project/],
-      [{ settings: { commands: { db: { external: true } } } }, /db would load its dump into the database of live/],
+      [
+        { settings: { commands: { db: { external: true } } } },
+        /db would load its dump into the database of live/,
+      ],
       [{ otherSpecs: [['live/web', sharing]] }, /live\/web uses its data too/],
-      [{ deployed: [], left: ['a volume'] }, /it has data, and is not deployed\n.*up -p shop.*down -v -p shop/],
+      [
+        { deployed: [], left: ['a volume'] },
+        /it has data, and is not deployed\n.*up -p shop.*down -v -p shop/,
+      ],
       [{ deployed: ['db'] }, /web is not deployed with that data/],
       [{ deployed: ['web'] }, /db is not deployed with that data/],
     ] as [object, RegExp][]) {

@@ -17,15 +17,33 @@ services:
 volumes: { data: , uploads: }`
 
 const SPECS = await specsOf(SHOP)
-const { web: BLOG } = await specsOf('services: { web: { image: app, environment: [DB=db.shop.serf] } }')
+const { web: BLOG } = await specsOf(
+  'services: { web: { image: app, environment: [DB=db.shop.serf] } }',
+)
 
 export const HOSTS = [{ id: 'h1', name: 'one', state: 'up' }]
 
 /** A part's `snapshot` is its content here. */
 export const partsOf = (content: (name: string) => string): Record<string, BackupPart> => ({
   db: { type: 'dump', services: ['db'], file: 'db.dump', snapshot: content('db'), bytes: 1 },
-  uploads: { type: 'volumes', services: ['web'], sets: [{ services: ['web'], volumes: ['shop_uploads'] }], file: 'shop.tar', snapshot: content('uploads'), bytes: 1 },
-  media: { type: 'path', services: ['web'], path: './media', host: 'one', is_file: false, file: 'media.tar', snapshot: content('media'), bytes: 1 },
+  uploads: {
+    type: 'volumes',
+    services: ['web'],
+    sets: [{ services: ['web'], volumes: ['shop_uploads'] }],
+    file: 'shop.tar',
+    snapshot: content('uploads'),
+    bytes: 1,
+  },
+  media: {
+    type: 'path',
+    services: ['web'],
+    path: './media',
+    host: 'one',
+    is_file: false,
+    file: 'media.tar',
+    snapshot: content('media'),
+    bytes: 1,
+  },
 })
 
 const USERS: Record<string, string[]> = {
@@ -47,7 +65,9 @@ export const openShop = (deployed = Object.keys(SPECS)) => {
   const state = { migratedOn: 'present' }
   const overwrite = (part: BackupPart): void => {
     const name = nameOf(part)
-    const isSaved = [...undos.values()].some(({ parts }) => parts.some((each) => nameOf(each) === name && each.snapshot === 'present'))
+    const isSaved = [...undos.values()].some(({ parts }) =>
+      parts.some((each) => nameOf(each) === name && each.snapshot === 'present'),
+    )
     if (data[name] === 'present' && !isSaved) wrongs.push(`${name} was overwritten unsaved`)
     if (USERS[name]?.some((key) => running.has(key))) wrongs.push(`${name} was overwritten in use`)
     if (name === 'db' && !running.has('shop/db')) wrongs.push('db was loaded while it was stopped')
@@ -68,14 +88,16 @@ export const openShop = (deployed = Object.keys(SPECS)) => {
       const found = [...dumps.map(() => db), ...sets.map(() => uploads), ...paths.map(() => media)]
       const stored = { version: 1, parts: [...(into?.parts ?? []), ...found], missing: [], stopped }
       if (isTrial) return stored
-      if (found.some((part) => USERS[nameOf(part)]?.some((key) => running.has(key)))) wrongs.push('data was saved while it was written to')
+      if (found.some((part) => USERS[nameOf(part)]?.some((key) => running.has(key))))
+        wrongs.push('data was saved while it was written to')
       const id = into?.id ?? `undo${undos.size + 1}`
       undos.set(id, stored)
       return { ...stored, id }
     },
     importVolumes: ({ part }) => overwrite(part),
     replace: ({ paths, dumps }) => {
-      for (const part of [...paths.map((each: { part: BackupPart }) => each.part), ...dumps]) overwrite(part)
+      for (const part of [...paths.map((each: { part: BackupPart }) => each.part), ...dumps])
+        overwrite(part)
     },
   }
   const actions = {
@@ -93,7 +115,12 @@ export const openShop = (deployed = Object.keys(SPECS)) => {
         })),
       replicas: [...specs.keys()].map((key) => {
         const [project, service] = key.split('/')
-        return { project, service, number: 1, status: { state: running.has(key) ? 'running' : 'stopped' } }
+        return {
+          project,
+          service,
+          number: 1,
+          status: { state: running.has(key) ? 'running' : 'stopped' },
+        }
       }),
     }),
     create: async (names: readonly string[]) => add(names, false),
@@ -102,7 +129,12 @@ export const openShop = (deployed = Object.keys(SPECS)) => {
       for (const key of keys) running.delete(key)
     },
     start: async (names: readonly string[], only?: readonly string[]) => {
-      const needed = only && withNeeded(only.map((key) => key.slice(5)), SPECS).map((name) => `shop/${name}`)
+      const needed =
+        only &&
+        withNeeded(
+          only.map((key) => key.slice(5)),
+          SPECS,
+        ).map((name) => `shop/${name}`)
       for (const key of names.map((name) => name.replace(/\.1$/, '')))
         if (needed?.includes(key) ?? true) running.add(key)
     },
@@ -118,6 +150,9 @@ export const openShop = (deployed = Object.keys(SPECS)) => {
 
 export const recordLines = (signal = new AbortController().signal) => {
   const lines: string[] = []
-  const err = { line: (text: string) => void lines.push(text), paint: (_: unknown, text: string) => text }
+  const err = {
+    line: (text: string) => void lines.push(text),
+    paint: (_: unknown, text: string) => text,
+  }
   return { lines, context: { err, signal, engine: {} } as never }
 }

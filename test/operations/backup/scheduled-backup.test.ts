@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { describeError } from '../../../src/lib/errors.ts'
 import { listBackups, type ResticSnapshot } from '../../../src/operations/backup/backup-catalog.ts'
 import { NoRoomError } from '../../../src/operations/backup/scratch/scratch-room.ts'
 import { listLacking } from '../../../src/operations/backup/worker/database-contents.ts'
-import { requireCompleteBackup, runScheduledBackup } from '../../../src/operations/backup/worker/scheduled-backup.ts'
-import { describeError } from '../../../src/lib/errors.ts'
+import {
+  requireCompleteBackup,
+  runScheduledBackup,
+} from '../../../src/operations/backup/worker/scheduled-backup.ts'
 import { failEachCall, runWatched, type Watch } from '../../support/failing-calls.ts'
 import { backupsOf, SETTINGS, taken } from './fixtures.ts'
 import { partsOf } from './restored-shop.ts'
@@ -34,12 +37,21 @@ const ROWS = { 'shop.public': 10 }
 
 /** Runs that share `snapshots` are nights of one repository. */
 const prepare =
-  ({ snapshots = undefined as ResticSnapshot[] | undefined, image = 'one', job = {}, settings = {}, changes = {} } = {}) =>
+  ({
+    snapshots = undefined as ResticSnapshot[] | undefined,
+    image = 'one',
+    job = {},
+    settings = {},
+    changes = {},
+  } = {}) =>
   (watch: Watch) => {
     const stored = snapshots ?? []
     const outcome = { line: '' }
     const actions = watch({
-      observe: async () => ({ job: job && { series: 'a', ...job }, specs: { db: { image_mark: image } } }),
+      observe: async () => ({
+        job: job && { series: 'a', ...job },
+        specs: { db: { image_mark: image } },
+      }),
       prepare: async () => [...stored],
       store: async () => {
         stored.push(...taken(ID))
@@ -55,7 +67,10 @@ const prepare =
       ...changes,
     })
     const run = async () => {
-      outcome.line = await runScheduledBackup({ ...SETTINGS, rehearse: 60_000, ...settings }, actions as never)
+      outcome.line = await runScheduledBackup(
+        { ...SETTINGS, rehearse: 60_000, ...settings },
+        actions as never,
+      )
     }
     return { run, outcome, listed: () => listBackups(stored).at(-1) }
   }
@@ -66,9 +81,12 @@ describe('the rehearsal of a backup', () => {
   test('has passed before any old backup is removed, and before the backup counts as rehearsed', async () => {
     const good = await failEachCall(prepare(), ({ calls, error, listed }) => {
       // The look before the dump is the only call that may fail.
-      const failed = calls.filter(({ hasFailed }, index) => hasFailed && index !== 2).map(({ name }) => name)
+      const failed = calls
+        .filter(({ hasFailed }, index) => hasFailed && index !== 2)
+        .map(({ name }) => name)
       assert.equal(error !== undefined, failed.length > 0)
-      if (calls.some(({ name }) => name === 'applyRetention')) assert.ok(failed.every((name) => name === 'applyRetention'))
+      if (calls.some(({ name }) => name === 'applyRetention'))
+        assert.ok(failed.every((name) => name === 'applyRetention'))
       const hasFailed = failed.some((name) => /readParts|verify|loadCopy|readContents/.test(name))
       assert.equal(listed()?.has_failed_rehearsal ?? false, hasFailed)
       if (hasFailed) assert.equal(listed()?.rehearsed, undefined)
@@ -94,7 +112,12 @@ describe('the rehearsal of a backup', () => {
     }
     assert.equal(await isDueAfter({}), false)
     const commands = { db: { dump: ['other'], restore: ['restore'] } }
-    for (const next of [{ image: 'two' }, { settings: { commands } }, { job: { series: 'b' } }, { settings: { rehearse: 0 } }])
+    for (const next of [
+      { image: 'two' },
+      { settings: { commands } },
+      { job: { series: 'b' } },
+      { settings: { rehearse: 0 } },
+    ])
       assert.ok(await isDueAfter(next), JSON.stringify(next))
     assert.ok(await isDueAfter({}, { image: 'two', changes: { loadCopy: assert.fail } }))
   })
@@ -106,15 +129,28 @@ describe('the rehearsal of a backup', () => {
       const { error } = await runNight({ settings, changes: { readContents } })
       return error ? describeError(error) : ''
     }
-    assert.match(await judge([ROWS, ROWS, {}]), /failed its rehearsal: the dump of db loads, but lacks the data of shop.public/)
+    assert.match(
+      await judge([ROWS, ROWS, {}]),
+      /failed its rehearsal: the dump of db loads, but lacks the data of shop.public/,
+    )
     assert.match(await judge([undefined, ROWS, {}]), /lacks the data/)
-    assert.deepEqual([await judge([{}, ROWS, {}]), await judge([ROWS, {}, {}]), await judge([ROWS, ROWS, {}], ['shop'])], ['', '', ''])
+    assert.deepEqual(
+      [
+        await judge([{}, ROWS, {}]),
+        await judge([ROWS, {}, {}]),
+        await judge([ROWS, ROWS, {}], ['shop']),
+      ],
+      ['', '', ''],
+    )
   })
 
   test('takes a folder for lacking only if it is large, and far smaller in the copy', () => {
     const sizes = { '/small': 9, '/bloated': 900, '/lacking': 1001, 'shop2.public': 10 }
     const copy = { '/bloated': 100, '/lacking': 100 }
-    assert.deepEqual(listLacking({ before: sizes, after: sizes, copy }, ['shop']), ['/lacking', 'shop2.public'])
+    assert.deepEqual(listLacking({ before: sizes, after: sizes, copy }, ['shop']), [
+      '/lacking',
+      'shop2.public',
+    ])
   })
 
   test('without room fails the run, but not the backup', async () => {
@@ -127,7 +163,10 @@ describe('the rehearsal of a backup', () => {
   test('starts no copy for a database elsewhere, whose dump it reads back', async () => {
     const settings = { commands: { db: { dump: [], restore: [], external: true } } }
     const { calls, listed } = await runNight({ settings, changes: { loadCopy: assert.fail } })
-    assert.deepEqual([calls.find(({ name }) => name === 'verify')?.args, listed()?.loaded], [[Object.values(PARTS)], []])
+    assert.deepEqual(
+      [calls.find(({ name }) => name === 'verify')?.args, listed()?.loaded],
+      [[Object.values(PARTS)], []],
+    )
   })
 
   test('does not begin for a job that the node lacks, or whose earlier backups are gone', async () => {
@@ -150,6 +189,9 @@ describe('a backup in the list', () => {
   test('is there once, with its last index', () => {
     const [part, index] = taken(ID, { kind: 'undo' }) as [ResticSnapshot, ResticSnapshot]
     const listed = backupsOf([part, index, { ...index, id: 'later' }])
-    assert.deepEqual(listed.map(({ snapshot, files }) => [snapshot, files]), [['later', { 'shop.tar': 100 }]])
+    assert.deepEqual(
+      listed.map(({ snapshot, files }) => [snapshot, files]),
+      [['later', { 'shop.tar': 100 }]],
+    )
   })
 })

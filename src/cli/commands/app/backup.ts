@@ -68,7 +68,7 @@ export const backupLs = defineCommand<ProjectOptions & { json?: boolean }>({
       await requireHost(context),
       context,
     )
-    const backups = await worker('list', {})
+    const backups = await worker('list', { skipsUnreadable: true })
     if (json) out.line(JSON.stringify(backups, null, 2))
     else if (backups.length > 0) out.write(renderTable(COLUMNS, backups, out))
     else

@@ -21,6 +21,10 @@ import type { RestoreActions } from './restore-steps.ts'
 
 const keyOf = ({ project, service }: ReplicaTarget): string => toServiceKey(project, service)
 
+/** A host that is only silent may still run it, so its stop must fail. */
+const hasHost = ({ engine, host }: ReplicaTarget): boolean =>
+  engine !== undefined || (host !== undefined && host.state !== 'gone')
+
 const toServiceName = (key: string) => ({
   project: projectOfKey(key),
   service: splitServiceKey(key)[1],
@@ -74,14 +78,14 @@ export const createRestoreActions = (
 
     stop: async (keys) => {
       if (keys.length === 0) return
+      await scaleSchedules(keys, 0)
       const control = await openReplicaControl(host, context)
       // A job that has ended needs no stop, and a replica that waits for its restart does.
       const targets = (await control.targets({ withOneOffs: true })).filter(
-        (each) => keys.includes(keyOf(each)) && each.engine && (isRunning(each) || !isJob(each)),
+        (each) => keys.includes(keyOf(each)) && hasHost(each) && (isRunning(each) || !isJob(each)),
       )
       // A last standby copy would only prolong the outage, since each volume is replaced or in use again soon.
       assertNoProblems(await stopReplicas(control, targets, { skipsCopies: true }))
-      await scaleSchedules(keys, 0)
     },
 
     start: async (running, only) => {
@@ -93,10 +97,11 @@ export const createRestoreActions = (
           (key) => key === keyOf(target) || dependsOn(toServiceName(key), target, graph),
         ) ?? true
       const targets = (await control.targets()).filter(
-        (each) => running.includes(targetName(each)) && isWanted(each),
+        (each) => running.includes(targetName(each)) && hasHost(each) && isWanted(each),
       )
-      assertNoProblems(await startReplicas(control, targets))
+      const problems = await startReplicas(control, targets)
       if (!only) await scaleSchedules(running, 1)
+      assertNoProblems(problems)
     },
 
     migrate: async (jobs) => {

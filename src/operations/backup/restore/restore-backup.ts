@@ -93,9 +93,11 @@ export const restoreBackup = async (
   const project = as ?? original
   const settings = { ...opened.settings, project: project.name }
   const prefix = commandPrefix(context)
+  // A snapshot that cannot be read may be the newest.
+  const listing = { skipsUnreadable: from !== undefined }
   // What a restore into another project has replaced is a backup of that project.
-  const undos = as && from ? await actions.worker('list', {}) : []
-  const backup = chooseBackup([...(await source('list', {})), ...undos], request)
+  const undos = as && from ? await actions.worker('list', listing) : []
+  const backup = chooseBackup([...(await source('list', listing)), ...undos], request)
   const index = await source('index', { backup })
   const cluster = await actions.observe()
   const names = cluster.deployed.map(({ name }) => name)

@@ -178,6 +178,8 @@ const replaceData = async (
       services,
       project,
     })
+    // A service that had lost its volume has started on the new one.
+    await actions.stop(outage.writers)
   }
   await actions.create(created)
   const located = locatePaths(paths, await actions.observe())

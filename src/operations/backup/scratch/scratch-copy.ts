@@ -15,7 +15,7 @@ import {
 import { listCopied, toFolderVolume, toScratchSpec } from './scratch-specs.ts'
 
 export type ScratchRequest = {
-  /** Of the copy. Whatever has this name is deleted first. */
+  /** Of the copy. Unless that is kept, whatever has this name is deleted first. */
   name: string
   /** The copy has these services, and those that they need. */
   services: readonly string[]
@@ -79,7 +79,7 @@ export const loadScratchCopy = async (
 ): Promise<void> => {
   const { name, isKept } = request
   if (name === settings.project) throw new Error(`${name} cannot be its own scratch copy`)
-  await actions.remove(name)
+  if (!isKept) await actions.remove(name)
   const { specs, parts, hosts } = await planCopy(request, settings, actions)
   const ended = new AbortController()
   const { signal } = ended

@@ -1,4 +1,5 @@
 // Whether a loaded dump has the data of its service. A dump of the wrong database loads well.
+import { CommandError } from '../../../lib/command-error.ts'
 import type { ServiceSpec } from '../../../spec/service/service-spec.ts'
 import { LIST_DATABASES } from '../databases/commands.ts'
 import { isDumped } from '../dumped-mounts.ts'
@@ -6,6 +7,8 @@ import { findContainer } from './service-commands.ts'
 import type { WorkerContext } from './worker-context.ts'
 
 const TIMEOUT_MS = 600_000
+/** The script has found no server, or the image has no shell. */
+const NO_DATABASE = [3, 126, 127]
 /** Less than this may be logs and temporary files. */
 const NOTABLE_MB = 10
 /** Deleted rows and logs make a folder larger than its data. */
@@ -23,16 +26,21 @@ export const readContents = async (
   const run = (cmd: string[]) =>
     docker.exec(containerId, { cmd, timeoutMs: TIMEOUT_MS, signal: context.signal })
   const toLines = (text: string): string[] => text.split('\n').filter(Boolean)
-  const { exitCode, stdout } = await run(LIST_DATABASES)
+  const { exitCode, stdout, stderr } = await run(LIST_DATABASES)
   if (exitCode === 0) return Object.fromEntries(toLines(stdout).map((name) => [name, NOTABLE_MB]))
+  if (!NO_DATABASE.includes(exitCode))
+    throw new CommandError(
+      'failed',
+      `cannot list the databases of ${service}: ${toLines(stderr)[0]}`,
+    )
   const folders = summary.Mounts.map(({ Destination }) => Destination).filter((target) =>
     isDumped(target, spec, context.settings.commands[service]),
   )
   if (folders.length === 0) return {}
-  const sizes = toLines((await run(['du', '-sk', ...folders])).stdout).map((line) =>
-    line.split('\t'),
+  const sizes = (await run(['du', '-sk', ...folders])).stdout.matchAll(/^(\d+)\t(.+)$/gm)
+  return Object.fromEntries(
+    [...sizes].map(([, kilobytes, path]) => [path, Number(kilobytes) / 1024]),
   )
-  return Object.fromEntries(sizes.map(([kilobytes, path]) => [path, Number(kilobytes) / 1024]))
 }
 
 /** What the service had both before its dump and after it, and the copy lacks. `omits` may name a whole database. */

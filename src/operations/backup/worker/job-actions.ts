@@ -29,7 +29,9 @@ export const createJobActions = (context: WorkerContext): JobActions => {
     prepare: () => prepareRepository(context, { creates: true }),
     store: (series) => storeBackup({ series }, context),
     readParts: async (id) => {
-      const backup = listBackups(await restic.list()).find((each) => each.id === id)
+      const backup = listBackups(await restic.list({ skipsUnreadable: true })).find(
+        (each) => each.id === id,
+      )
       if (!backup) throw new CommandError('failed', `the repository has lost the new backup ${id}`)
       return (await readIndex(restic, backup.snapshot)).parts
     },

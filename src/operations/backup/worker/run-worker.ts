@@ -32,7 +32,7 @@ const ACTIONS: {
     context: WorkerContext,
   ) => Promise<unknown>
 } = {
-  list: async (_, { restic }) => listBackups(await restic.list()),
+  list: async (request, { restic }) => listBackups(await restic.list(request)),
   index: ({ backup }, { restic }) => readIndex(restic, backup.snapshot),
   verify: ({ parts }, context) => verifyParts(parts, context),
   store: async (only, context) => {

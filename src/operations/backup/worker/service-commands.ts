@@ -1,8 +1,10 @@
 // Runs the dump and restore commands of a service in one of its containers.
-import { Readable } from 'node:stream'
+import { randomUUID } from 'node:crypto'
+import { PassThrough, Readable } from 'node:stream'
 import { finished } from 'node:stream/promises'
 import { describeUnreachable, isHostReachable } from '../../../connect/engine/host-engines.ts'
 import { CommandError } from '../../../lib/command-error.ts'
+import { embedScript } from '../../../lib/embed-script.ts'
 import { pollUntil } from '../../../lib/time.ts'
 import { readStdout } from '../../../runtime/attached-helper.ts'
 import { readOutputTail } from '../../../runtime/hooks/hook-error.ts'
@@ -16,6 +18,7 @@ import type { WorkerContext } from './worker-context.ts'
 /** Several times what the recipes need to have a new primary. */
 export const ELECTION_MS = 120_000
 const FIRST_START_MS = 120_000
+const END_DUMP = embedScript('./end-dump.sh', import.meta.url)
 
 /** The primary, or else the first replica that is ready. */
 export const findContainer = async (service: string, context: WorkerContext) => {
@@ -47,23 +50,36 @@ export const findContainer = async (service: string, context: WorkerContext) => 
   throw new CommandError('conflict', reason)
 }
 
+/** A dump whose reader has gone would wait for ever, with its locks. So this ends it. */
 export async function* readDump(service: string, context: WorkerContext): AsyncGenerator<Buffer> {
   const { docker, containerId } = await findContainer(service, context)
   const ended = new AbortController()
   const signal = AbortSignal.any([context.signal, ended.signal])
-  const cmd = [...(context.settings.commands[service]?.dump ?? [])]
-  let isEmpty = true
+  const { dump = [], type } = context.settings.commands[service] ?? {}
+  const mark = `SERFNODE_DUMP=${randomUUID()}`
+  // Our own commands also notice that this process has died: their input then closes.
+  const stdin = type && new PassThrough()
+  stdin?.write('\n')
+  let [isEmpty, isWhole] = [true, false]
   try {
+    const options = { cmd: [...dump], env: [mark], signal, ...(stdin && { stdin }) }
     for await (const chunk of readStdout(
-      await docker.execStream(containerId, { cmd, signal }),
+      await docker.execStream(containerId, options),
       'the dump command',
     )) {
       isEmpty &&= chunk.length === 0
       yield chunk
     }
     signal.throwIfAborted()
+    isWhole = true
   } finally {
     ended.abort()
+    stdin?.destroy()
+    // Its host may be the one that has failed.
+    if (!isWhole)
+      await Promise.allSettled([
+        docker.exec(containerId, { cmd: ['sh', '-c', END_DUMP, 'sh', mark] }),
+      ])
   }
   if (isEmpty) throw new CommandError('failed', 'the dump command has printed nothing')
 }
