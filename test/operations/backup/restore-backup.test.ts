@@ -176,6 +176,18 @@ describe('backup restore --as', () => {
     assert.match((await restore({ request })).refusal, /has no backup/)
   })
 
+  test('neither stops nor starts the original, whose volumes have the names in the backup', async () => {
+    const sets = [{ services: ['web'], volumes: ['live_uploads', 'fixed'] }]
+    const index = { parts: [{ ...INDEX.parts[1], sets }], stopped: ['live/web.1'] }
+    const withVolume = (name: string): [string, unknown][] => [
+      ['live/web', { ...(ORIGINAL[1]?.[1] as object), placement: { volumes: [name] } }],
+    ]
+    const { lines, running } = await restore({ as: true, index, otherSpecs: withVolume('live_uploads') })
+    assert.deepEqual([lines.at(-1), running.has('live/web')], ['restored shop_uploads, fixed as shop', false])
+    const copy = await restore({ as: true, deployed: [], index, otherSpecs: withVolume('fixed') })
+    assert.equal(copy.copies.length, 1)
+  })
+
   test("is refused where it would change the original's data, or overwrite data unsaved", async () => {
     const sharing = { ...(ORIGINAL[1]?.[1] as object), placement: { volumes: ['shop_uploads'] } }
     for (const [changes, cause] of [

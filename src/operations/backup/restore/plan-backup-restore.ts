@@ -110,6 +110,19 @@ export const planBackupRestore = (
   }
 }
 
+/** The index with the names that its volumes have in another project. A fixed name stays. */
+export const renameVolumes = (index: BackupIndex, from: string, to: string): BackupIndex => {
+  const rename = (name: string): string =>
+    name.startsWith(`${from}_`) ? `${to}${name.slice(from.length)}` : name
+  const parts = index.parts.map((part) =>
+    part.type === 'volumes'
+      ? { ...part, sets: part.sets.map((set) => ({ ...set, volumes: set.volumes.map(rename) })) }
+      : part,
+  )
+  // What a restore of the original has stopped is none of the other project's business.
+  return from === to ? index : { ...index, parts, stopped: [] }
+}
+
 /** Where the deployed services have each path now. The backup itself never names a place to write to. */
 export const locatePaths = (
   parts: readonly PathPart[],

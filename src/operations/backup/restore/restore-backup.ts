@@ -21,7 +21,7 @@ import { describeGaps } from '../backup-catalog.ts'
 import { type BackupWorker, openWorker, requireBackupSettings } from '../open-worker.ts'
 import { chooseBackup, describeBackup, type RestoreScope } from './choose-backup.ts'
 import { hasLeftData } from './left-data.ts'
-import { planBackupRestore } from './plan-backup-restore.ts'
+import { planBackupRestore, renameVolumes } from './plan-backup-restore.ts'
 import { planOutage } from './plan-outage.ts'
 import { createRestoreActions } from './restore-actions.ts'
 import { describeConsequence, refuseOtherProject, refuseUnmountedPaths } from './restore-guards.ts'
@@ -64,12 +64,16 @@ export const openRestore = async (
     project === original
       ? source
       : await openWorker({ ...settings, project: project.name }, host, context)
+  // A scratch copy has a volume of its own in place of one with a fixed name.
+  const volumes = Object.fromEntries(
+    Object.entries(project.volumes ?? {}).filter(([, { name }]) => project === original || name.startsWith(`${project.name}_`)),
+  )
   const quiet = { ...context, err: { ...context.err, hidesProgress: true } }
   return {
     settings,
     source,
     actions: createRestoreActions(project, host, worker, context),
-    hasLeftData: (paths) => hasLeftData(project, paths, context),
+    hasLeftData: (paths) => hasLeftData({ ...project, volumes }, paths, context),
     makeSpecs: async (services) =>
       (
         await prepareHosts(
@@ -98,7 +102,8 @@ export const restoreBackup = async (
   // What a restore into another project has replaced is a backup of that project.
   const undos = as && from ? await actions.worker('list', listing) : []
   const backup = chooseBackup([...(await source('list', listing)), ...undos], request)
-  const index = await source('index', { backup })
+  const stored = await source('index', { backup })
+  const index = undos.includes(backup) ? stored : renameVolumes(stored, original.name, project.name)
   const cluster = await actions.observe()
   const names = cluster.deployed.map(({ name }) => name)
   assertSameProject(project, names)

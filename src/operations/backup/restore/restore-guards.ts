@@ -44,7 +44,7 @@ export const refuseOtherProject = (
       `${external} would load its dump into the database of ${original}`,
       'restore the other services by name',
     )
-  const sharer = writers.find((key) => isInProject(key, original))
+  const sharer = !isCopy && writers.find((key) => isInProject(key, original))
   if (sharer)
     refuse(`${sharer} uses its data too`, `give ${project} folders and volumes of its own`)
   const absent = [...created, ...started]
