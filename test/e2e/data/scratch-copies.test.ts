@@ -38,7 +38,8 @@ describe('a shop with one PostgreSQL, and a blog that uses it too', { skip: noLa
         },
         migrate: {
           ...bash(
-            `psql -h db -U postgres -c 'create table if not exists orders (id int); alter table orders add if not exists ${column} int'`,
+            `until pg_isready -h db; do sleep 1; done
+            psql -h db -U postgres -c 'create table if not exists orders (id int); alter table orders add if not exists ${column} int'`,
           ),
           depends_on: ['db'],
         },

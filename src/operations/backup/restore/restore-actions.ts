@@ -10,7 +10,7 @@ import { awaitCluster } from '../../hosts/await-cluster.ts'
 import { assertNoProblems, openReplicaControl } from '../../lifecycle/replica-control.ts'
 import { isJob, isRunning, type ReplicaTarget, targetName } from '../../lifecycle/replica-target.ts'
 import { dependsOn, inStartOrder } from '../../lifecycle/service-graph.ts'
-import { startReplicas } from '../../lifecycle/start-replicas.ts'
+import { awaitReady, startReplicas } from '../../lifecycle/start-replicas.ts'
 import { stopReplicas } from '../../lifecycle/stop-replicas.ts'
 import type { UpOptions } from '../../up/options.ts'
 import { upProject } from '../../up/up-project.ts'
@@ -18,6 +18,9 @@ import { deploySpecs } from '../deploy-specs.ts'
 import { readDeployedSpecs } from '../deployed-specs.ts'
 import type { BackupWorker } from '../open-worker.ts'
 import type { RestoreActions } from './restore-steps.ts'
+
+/** A database may have a long log to replay. */
+const READY_MS = 3_600_000
 
 const keyOf = ({ project, service }: ReplicaTarget): string => toServiceKey(project, service)
 
@@ -102,6 +105,8 @@ export const createRestoreActions = (
       const problems = await startReplicas(control, targets)
       if (!only) await scaleSchedules(running, 1)
       assertNoProblems(problems)
+      // A dump or a migration follows at once.
+      if (only) assertNoProblems(await awaitReady(control, targets, performance.now() + READY_MS))
     },
 
     migrate: async (jobs) => {
