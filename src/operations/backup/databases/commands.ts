@@ -8,8 +8,8 @@ const RUN_DUMP = embedScript('./run-dump.sh', import.meta.url)
 const shell = (...scripts: string[]): string[] => ['sh', '-ec', scripts.join('')]
 
 /**
- * A dump writes to standard output, and a restore reads standard input. Send a dump one line and keep
- * its input open: then it ends, and releases its locks, as soon as the connection to it is lost.
+ * A dump writes to standard output, and a restore reads standard input. Run a dump with
+ * `holdsStdin`: it ends, and releases its locks, as soon as its input is closed.
  */
 export const DATABASE_COMMANDS: Record<
   'postgres' | 'mariadb',

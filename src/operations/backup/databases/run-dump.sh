@@ -1,6 +1,6 @@
 # Runs print_dump, and ends it when it would hold its locks for nothing. Docker never closes the output of
 # a command whose reader has gone, so the command would wait for ever. It does close the input: a reader
-# that sends one line and keeps the input open is missed at once, and any other after 15 minutes.
+# that holds the input open is missed at once, and any other after 15 minutes.
 # Every process here is waited for, since a PostgreSQL that is process 1 restarts when it inherits a killed one.
 
 # Passes the dump on. When this ends, the dump fails at its next write.
@@ -9,7 +9,7 @@ relay() {
   dd bs=65536 <&6 >&3 2>/dev/null &
   copier=$! seconds=0 idle=0 before=
   exec 6<&- <&-
-  { read -r _ && ! read -r _ && kill "$copier"; } <&5 >/dev/null 2>&1 &
+  { [ -p /dev/stdin ] && ! read -r _ && kill "$copier"; } <&5 >/dev/null 2>&1 &
   while sleep 1 && kill -0 "$copier" 2>/dev/null; do
     seconds=$((seconds + 1)) now=$(grep wchar "/proc/$copier/io" 2>/dev/null || echo "$seconds")
     if [ "$now" = "$before" ]; then idle=$((idle + 1)); else idle=0 before=$now; fi
