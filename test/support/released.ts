@@ -47,6 +47,9 @@ const BUNDLE = `import('./scripts/setup/bundle.ts').then(({ bundle }) => bundle(
 const run = (program: string, args: string[], cwd: string) =>
   promisify(execFile)(program, args, { cwd, timeout: STEP_MS })
 
+export const readReleasedFile = async (version: string, path: string): Promise<string> =>
+  (await run('git', ['show', `${commitOf(version)}:${path}`], ROOT)).stdout
+
 /** Builds the command and the image of a release from its own sources. */
 export const buildRelease = async (commit: string, image: string): Promise<Release> => {
   const root = await mkdtemp(join(DIST, 'release-'))
