@@ -97,6 +97,23 @@ describe('opening a restore', () => {
     assert.deepEqual([await hasData('shop'), await hasData('staging')], [true, false])
   })
 
+  test('counts a volume with a fixed name as left data of the original only', async (t) => {
+    const { context, h1 } = await open(t)
+    const withVolumes = (name: string) =>
+      loadProject(`name: ${name}
+services: { db: { image: db, volumes: ['a:/a', 'b:/b'] } }
+volumes: { a: { name: fixed }, b: {} }
+${BACKUP}`)
+    const hasData = async (name?: string) => {
+      const as = name ? await withVolumes(name) : undefined
+      return (await openRestore(await withVolumes('shop'), { as }, context)).hasLeftData([])
+    }
+    await h1.docker.createVolume('fixed')
+    assert.deepEqual([await hasData(), await hasData('staging')], [true, false])
+    await h1.docker.createVolume('staging_b')
+    assert.equal(await hasData('staging'), true)
+  })
+
   test('makes the specs of a copy without a job for backups, and stores none', async (t) => {
     const shop = await openShop(t)
     shop.define('', BACKUP)

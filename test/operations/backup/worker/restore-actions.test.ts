@@ -166,6 +166,19 @@ describe('a restore', () => {
     assert.deepEqual(await start(['shop2/db']), ['start shop2/db.1'])
   })
 
+  test('needs a database to be ready before a migration, and the other services only to start', async (t) => {
+    const { actions, routes, replicas } = await open(t)
+    await actions.stop(ALL)
+    const { '/v1/projects/shop/replicas': start } = routes
+    routes['/v1/projects/shop/replicas'] = async (request, closed) => {
+      await start!(request, closed)
+      for (const each of replicas)
+        Object.assign(each['status']!, { health: { status: 'unhealthy' } })
+    }
+    await assert.rejects(actions.start(['shop/db.1'], ['shop/migrate']), /unhealthy/)
+    await actions.start(['shop/web.1'])
+  })
+
   test('runs the deployed migrations in their order, and stops at one that fails', async (t) => {
     const { actions, define, services, routes, asked, refused } = await open(t)
     await define('services: { seed: { image: app }, migrate: { image: app } }')
