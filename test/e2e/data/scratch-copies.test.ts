@@ -98,7 +98,10 @@ describe('a shop with one PostgreSQL, and a blog that uses it too', { skip: noLa
     await deploy('postgres', 'two')
     await sql('delete from orders where id > 1')
     await follow('echo later >exports/january')
-    await assert.rejects(follow('serfnode backup restore'), /web, blog\/web, db will be stopped/)
+    await assert.rejects(
+      follow('serfnode backup restore'),
+      /blog\/web, migrate, web, db will be stopped/,
+    )
     const output = await follow('serfnode backup restore --yes')
     assert.deepEqual(
       [await sql('select count(*), count(two) from orders'), await follow('cat exports/*')],

@@ -182,8 +182,15 @@ describe('backup restore --as', () => {
     const withVolume = (name: string): [string, unknown][] => [
       ['live/web', { ...(ORIGINAL[1]?.[1] as object), placement: { volumes: [name] } }],
     ]
-    const { lines, running } = await restore({ as: true, index, otherSpecs: withVolume('live_uploads') })
-    assert.deepEqual([lines.at(-1), running.has('live/web')], ['restored shop_uploads, fixed as shop', false])
+    const { lines, running } = await restore({
+      as: true,
+      index,
+      otherSpecs: withVolume('live_uploads'),
+    })
+    assert.deepEqual(
+      [lines.at(-1), running.has('live/web')],
+      ['restored shop_uploads, fixed as shop', false],
+    )
     const copy = await restore({ as: true, deployed: [], index, otherSpecs: withVolume('fixed') })
     assert.equal(copy.copies.length, 1)
   })

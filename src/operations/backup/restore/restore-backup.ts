@@ -66,7 +66,9 @@ export const openRestore = async (
       : await openWorker({ ...settings, project: project.name }, host, context)
   // A scratch copy has a volume of its own in place of one with a fixed name.
   const volumes = Object.fromEntries(
-    Object.entries(project.volumes ?? {}).filter(([, { name }]) => project === original || name.startsWith(`${project.name}_`)),
+    Object.entries(project.volumes ?? {}).filter(
+      ([, { name }]) => project === original || name.startsWith(`${project.name}_`),
+    ),
   )
   const quiet = { ...context, err: { ...context.err, hidesProgress: true } }
   return {

@@ -25,7 +25,7 @@ export const listCopied = (names: readonly string[], specs: Specs): string[] =>
 
 /** The volume that stands in for a folder. `path` is as the Compose file has it. */
 export const toFolderVolume = (project: string, path: string) =>
-  toVolume(project, `folder-${stableHash(path).slice(0, 12)}`)
+  toVolume(project, `folder-${stableHash([project, path]).slice(0, 12)}`)
 
 const toVolume = (project: string, key: string) => ({
   name: `${project}_${key}`,
