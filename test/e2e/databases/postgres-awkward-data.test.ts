@@ -7,7 +7,6 @@ import {
   DATABASE_COMMANDS,
   LIST_DATABASES,
 } from '../../../src/operations/backup/databases/commands.ts'
-import { buildDatabases, DATABASES } from '../../support/databases.ts'
 import { docker, TEST_LABEL } from '../../support/docker.ts'
 import {
   assertSameLines,
@@ -18,6 +17,8 @@ import {
   startPiped,
 } from '../../support/dumps.ts'
 import { eventually, untilEqual } from '../../support/eventually.ts'
+import { POSTGRES } from '../../support/lab/postgres-recipe.ts'
+import { recipeImage } from '../../support/lab/replicated-database.ts'
 import {
   DBS,
   ETCDS,
@@ -64,21 +65,15 @@ describe('backup: postgres', () => {
     psql(container, 'SELECT buyer, length(scan) FROM shop.orders')
 
   before(async () => {
-    await buildDatabases()
     members = await openPostgresMembers('pgdumps')
     members.describe({ count: 3, founding: true })
     await members.start([...ETCDS, ...DBS])
     single = members.container('single')
     const label = `--label=${TEST_LABEL}=${members.cluster}`
+    const server = 'initdb -A trust -D /tmp/data && exec postgres -D /tmp/data -c fsync=off'
     await docker(
-      'run',
-      '-d',
-      '--name',
-      single,
-      label,
-      '--network=none',
-      '--tmpfs=/var/lib/postgresql/data',
-      DATABASES,
+      ...['run', '-d', '--name', single, label, '--network=none', '--user=postgres'],
+      ...[recipeImage(POSTGRES, 'db'), 'sh', '-c', server],
     )
     await members.untilReady(...ETCDS, ...DBS)
     await eventually(async () => {
@@ -193,7 +188,8 @@ describe('backup: postgres', () => {
       "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'serfnode-dump' AND wait_event = 'ClientWrite'"
     await psql(
       single,
-      "CREATE UNLOGGED TABLE big AS SELECT repeat('x', 1000000) FROM generate_series(1, 5000)",
+      `CREATE TEMP TABLE packed AS SELECT repeat('x', 1000000) AS text;
+      CREATE UNLOGGED TABLE big AS SELECT text FROM packed, generate_series(1, 3000)`,
     )
     const reader = new AbortController()
     await startPiped(single, { cmd: dump, holdsStdin: true, signal: reader.signal })

@@ -55,6 +55,8 @@ read_head
 end_connections
 reset=
 if [ -n "$head" ]; then
+  # The recipe of 1.18.0 saved such accounts without their plugin.
+  case $head in *' ed25519 USING '*) query -e "INSTALL PLUGIN IF NOT EXISTS ed25519 SONAME 'auth_ed25519'" ;; esac
   reset=$(reset_accounts)
   run_generated "SELECT CONCAT('DROP DATABASE ', $(quoted schema_name), ';') $databases"
 fi
