@@ -27,7 +27,9 @@ const restore = async ({
   const shop = openShop(deployed)
   const { lines, context } = recordLines()
   const [questions, copies]: [string[], Record<string, unknown>[]] = [[], []]
+  const listings: object[] = []
   const source = async (action: string, asked: never) => {
+    if (action === 'list') listings.push(asked)
     if (action === 'list') return backupsOf(taken(ID)).map((each) => ({ ...each, ...backup }))
     return action === 'index' ? { ...INDEX, ...index } : void copies.push(asked)
   }
@@ -59,7 +61,7 @@ const restore = async ({
     (error: unknown) => formatError(error, { paint: (_, text) => text }).join('\n'),
   )
   const isUnchanged = Object.values(shop.data).every((content) => content === 'present')
-  return { ...shop, lines, questions, copies, refusal, isUnchanged }
+  return { ...shop, lines, questions, copies, listings, refusal, isUnchanged }
 }
 
 describe('backup restore', () => {
@@ -73,6 +75,21 @@ describe('backup restore', () => {
       await restore({ deployed: [], left: ['a volume'], request: { discardCurrent: true } })
     ).questions
     assert.match(discarding ?? '', /of db; of the present data, only that in volumes is kept$/)
+  })
+
+  test('stops only those who mount the files of one service, and all for those of the project', async () => {
+    const index = { parts: INDEX.parts.slice(1) }
+    const ask = async (request: object) => (await restore({ index, request })).questions.join()
+    assert.match(await ask({ service: 'web' }), /; web will be stopped/)
+    assert.match(await ask({}), /; migrate, cache, report, web will be stopped/)
+  })
+
+  test('passes over a snapshot that cannot be read only if the backup is named', async () => {
+    const list = async (request: object) => (await restore({ request })).listings
+    assert.deepEqual(
+      [await list({}), await list({ from: ID })],
+      [[{ skipsUnreadable: false }], [{ skipsUnreadable: true }]],
+    )
   })
 
   test('asks after `down` too, for a folder as for a volume, but not on new servers', async () => {

@@ -187,6 +187,15 @@ describe('a restore', () => {
     )
   })
 
+  test("of one service's files stops only that, and of the project's all", async () => {
+    const index = { ...ALL, parts: [BACKUP['uploads']] }
+    const listStopped = async (service?: string) =>
+      (await runWatched(prepare({ index, service }))).calls.find(({ name }) => name === 'stop')
+        ?.args[0]
+    assert.deepEqual(await listStopped('web'), ['shop/web'])
+    assert.deepEqual(await listStopped(), ['shop/migrate', 'shop/cache', 'shop/report', 'shop/web'])
+  })
+
   test('of one part touches no other, and puts that one back', async () => {
     for (const [name, part] of Object.entries(BACKUP)) {
       const index = { ...ALL, parts: [part] }

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { toBackupSpec } from '../../../src/operations/backup/backup-job.ts'
 import { readBackupSettings } from '../../../src/operations/backup/backup-settings.ts'
+import { DATABASE_COMMANDS } from '../../../src/operations/backup/databases/commands.ts'
 import { explainResticOutput } from '../../../src/operations/backup/worker/restic.ts'
 import { assertSameProject } from '../../../src/operations/project/same-project.ts'
 import { refuseNewerServiceKeys } from '../../../src/operations/up/guards/newer-keys.ts'
@@ -42,6 +43,21 @@ describe('x-serfnode.backup', () => {
     })
   })
 
+  test("gives a database Serfnode's commands, and keeps what the file says about its dump", async () => {
+    const long = '{ type: mariadb, replaces: [/data], omits: [test], external: true }'
+    const services = `a: { image: app, x-serfnode: { backup: postgres } }, b: { image: app, x-serfnode: { backup: ${long} } }`
+    assert.deepEqual(parseBackupSettings(await read(KEYS, services)).commands, {
+      a: { type: 'postgres', ...DATABASE_COMMANDS.postgres },
+      b: {
+        type: 'mariadb',
+        ...DATABASE_COMMANDS.mariadb,
+        replaces: ['/data'],
+        omits: ['test'],
+        external: true,
+      },
+    })
+  })
+
   test('is refused with its line, and without a secret', async () => {
     for (const [args, expected] of [
       [['to: /mnt/hunter2'], /:2:.*expected a repository of restic outside the hosts/],
@@ -59,6 +75,18 @@ describe('x-serfnode.backup', () => {
       [
         [KEYS, 'db: { image: app, x-serfnode: { backup: { dump: a, restore: "" } } }'],
         /:3:.*expected a command/,
+      ],
+      [
+        [KEYS, 'db: { image: app, x-serfnode: { backup: mongo } }'],
+        /:3:.*postgres, mariadb or false/,
+      ],
+      [
+        [KEYS, 'db: { image: app, x-serfnode: { backup: { type: postgres, dump: a } } }'],
+        /:3:.*only a type/,
+      ],
+      [
+        [KEYS, 'db: { image: app, x-serfnode: { backup: { type: postgres, replaces: [data] } } }'],
+        /:3:.*a path in the container/,
       ],
     ] as [[string, string?], RegExp][])
       await assert.rejects(read(...args), ({ message }: Error) => {

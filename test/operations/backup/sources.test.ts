@@ -72,6 +72,11 @@ describe('what a backup has', () => {
     ])
   })
 
+  test("has a database's files if there is no dump, or if its release is unknown", () => {
+    assert.deepEqual(list({ commands: {} }).slice(0, 1), ['shop_data'])
+    assert.ok(list({}, { specs: {} }).includes('./wal of db'))
+  })
+
   test('is not what the file leaves out', () => {
     assert.deepEqual(list({ exclude: ['shop_cache', './logs'] }), [
       'dump of db',

@@ -162,6 +162,15 @@ describe('loading a dump', () => {
     await assert.rejects(load(), /code 3\s+no such role/)
   })
 
+  test('passes on the warnings of a command that succeeds', async (t) => {
+    const { programs, read, load, log } = await open(t)
+    programs['restore'] = async (_, { stdin }) => ({
+      stderr: `${await read(stdin)}\nWARNING: refresh it`,
+    })
+    await load()
+    assert.deepEqual(log, ['db: WARNING: refresh it\n'])
+  })
+
   test('fails if the command succeeds before it has read all', async (t) => {
     const { programs, load } = await open(t)
     programs['restore'] = () => ({})
