@@ -1,6 +1,6 @@
 // Runs the dump and restore commands of a service in one of its containers.
 import { randomUUID } from 'node:crypto'
-import { PassThrough, Readable } from 'node:stream'
+import { Readable } from 'node:stream'
 import { finished } from 'node:stream/promises'
 import { describeUnreachable, isHostReachable } from '../../../connect/engine/host-engines.ts'
 import { CommandError } from '../../../lib/command-error.ts'
@@ -58,12 +58,10 @@ export async function* readDump(service: string, context: WorkerContext): AsyncG
   const signal = AbortSignal.any([context.signal, ended.signal])
   const { dump = [], type } = context.settings.commands[service] ?? {}
   const mark = `SERFNODE_DUMP=${randomUUID()}`
-  // Our own commands also notice that this process has died: their input then closes.
-  const stdin = type && new PassThrough()
-  stdin?.write('\n')
   let [isEmpty, isWhole] = [true, false]
   try {
-    const options = { cmd: [...dump], env: [mark], signal, ...(stdin && { stdin }) }
+    // Our own commands also notice that this process has died: their input then closes.
+    const options = { cmd: [...dump], env: [mark], signal, holdsStdin: type !== undefined }
     for await (const chunk of readStdout(
       await docker.execStream(containerId, options),
       'the dump command',
@@ -75,7 +73,6 @@ export async function* readDump(service: string, context: WorkerContext): AsyncG
     isWhole = true
   } finally {
     ended.abort()
-    stdin?.destroy()
     // Its host may be the one that has failed.
     if (!isWhole)
       await Promise.allSettled([

@@ -97,14 +97,12 @@ describe('a dump', () => {
 
   test("has an input that stays open only if the command is Serfnode's own", async (t) => {
     const { programs, context } = await open(t)
-    programs['dump'] = (_, { stdin }) => ({
-      stdout: `${(stdin as Readable | undefined)?.readable}`,
-    })
+    programs['dump'] = (_, { holdsStdin }) => ({ stdout: `${holdsStdin}` })
     const commands = { db: { type: 'postgres', dump: ['dump'], restore: [] } } as const
     const own = { ...context, settings: { ...context.settings, commands } }
     assert.deepEqual(
       [await text(readDump('db', context)), await text(readDump('db', own))],
-      ['undefined', 'true'],
+      ['false', 'true'],
     )
   })
 })
