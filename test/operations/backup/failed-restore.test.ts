@@ -53,7 +53,7 @@ describe('a restore that has failed', () => {
   test('by an interrupt does nothing more, and warns of what is left', async () => {
     for (const [action, nth, warning] of [
       ['store', 2, /nothing was replaced, but .*blog\/web may be stopped/],
-      ['replace', 1, /unfinished.*--from undo1/s],
+      ['replace', 1, /unfinished.*\n {2}to return .*--from undo1/],
     ] as const) {
       let interrupt: AbortController
       const open = withFault(action, nth, () => {

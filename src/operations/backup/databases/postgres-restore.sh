@@ -112,6 +112,11 @@ adapt() {
   [ "$kind" = recipe ] || owners=
   sed -E 's/^\\connect dbname=postgres$/\\connect serfnode_restore/
     / FROM stdin;$/,/^\\[.cu]/b
+    # The recipe of 1.18.0 created each database from postgres, which converts the name of one in another encoding.
+    /^\\connect postgres$/{
+      N
+      s/postgres(\nDROP DATABASE IF EXISTS )/serfnode_restore\1/
+    }
     s/^CREATE DATABASE "?postgres"? (WITH .*)/CREATE DATABASE serfnode_incoming \1 CALL public.retire('\''postgres'\''); DROP DATABASE serfnode_outgoing WITH (FORCE);/
     # A function in a constraint or an index may call another without naming its schema.
     s/^(SELECT pg_catalog.set_config\(.search_path., .)(., false\);)$/\1public\2/

@@ -209,7 +209,7 @@ const recover = async (
   const fail = (state: string): CommandError => {
     const advice = error instanceof CommandError && error.hint ? [formatHint(error.hint)] : []
     // The error of an interrupt is not printed.
-    if (context.signal.aborted) warn(context.err, printable(state))
+    if (context.signal.aborted) warn(context.err, state.replace('\n', '\n  '))
     return new CommandError('failed', describeError(error), { hint: [state, ...advice].join('\n') })
   }
   const putBack = async (): Promise<void> => {
