@@ -49,7 +49,7 @@ describe('a service of a scratch copy', () => {
     assert.deepEqual(listCopied(['db', 'gone'], specs), ['db', 'etcd', 'base'])
   })
 
-  test('is only on an internal network of the copy, under the names that it had', async () => {
+  test('is only on internal networks of the copy, under the names that it had', async () => {
     const spec =
       await copyOf(`container_name: main-db, ports: ["5432:5432"], networks: { front: , back: { aliases: [orders] } },
       depends_on: [etcd, web], links: ["etcd:locks", "web:site"], external_links: [outsider]`)
@@ -62,7 +62,10 @@ describe('a service of a scratch copy', () => {
         is_default,
         aliases,
       ]),
-      [['copy_scratch', true, false, false, ['orders', 'main-db']]],
+      [
+        ['copy_back', true, false, false, ['orders', 'main-db']],
+        ['copy_proxy', true, false, false, ['main-db']],
+      ],
     )
     assert.deepEqual(
       [ports, spec.ports, spec.has_udp, external_links, spec.container_name],
@@ -79,6 +82,14 @@ describe('a service of a scratch copy', () => {
       await copyOf(`network_mode: host, pid: host, ipc: host, uts: host, privileged: true, devices: [/dev/sdb], volumes_from: [web],
       extra_hosts: ["prod:10.0.0.1"], logging: { driver: syslog }, labels: { traefik.enable: "true" }, shm_size: 1g, mem_limit: 2g,
       pre_stop: [{ command: hand-over }], post_start: [{ command: warm }], restart: always, environment: [A=b], x-serfnode: { api: true }`)
+    assert.deepEqual(
+      spec.networking?.attachments.map(({ network, aliases }) => [
+        network.name,
+        network.internal,
+        aliases,
+      ]),
+      [['copy_default', true, []]],
+    )
     assert.deepEqual(Object.keys(spec.host).sort(), [
       'CpuShares',
       'Memory',

@@ -1,4 +1,4 @@
-// Turns services into those of a scratch copy: one replica each, on new volumes and an internal network. Pure.
+// Turns services into those of a scratch copy: one replica each, on new volumes and internal networks. Pure.
 import type { HostConfig, MountSpec } from '../../../drivers/docker/container-types.ts'
 import { stableHash } from '../../../lib/hash.ts'
 import { toNetworkDefinition } from '../../../spec/compose/networks/network-definition.ts'
@@ -44,9 +44,7 @@ export const toScratchSpec = (spec: ServiceSpec, copy: Copy): ServiceSpec => {
     ...new Set(mounts.flatMap(({ Type, Source }) => (Type === 'volume' && Source) || [])),
   ]
   const kept = Object.entries(spec.host).filter(([key]) => !OUTSIDE_KEYS.includes(key))
-  const { attachments = [], addressing = 'virtual', links = [] } = spec.networking ?? {}
-  const network = toNetworkDefinition({ name: project, services: {} }, 'scratch', new Map())
-  const aliases = [...attachments.flatMap((each) => each.aliases), spec.container_name ?? []].flat()
+  const { addressing = 'virtual', links = [] } = spec.networking ?? {}
   return withCapabilityConstraints({
     version: stableHash([spec.version, project]),
     image: spec.image,
@@ -76,7 +74,7 @@ export const toScratchSpec = (spec: ServiceSpec, copy: Copy): ServiceSpec => {
     listens: spec.listens,
     exposes: spec.exposes,
     networking: {
-      attachments: [{ network: { ...network, internal: true }, is_default: false, aliases }],
+      attachments: toScratchAttachments(spec, project),
       addressing,
       ports: [],
       links: links.filter(({ service }) => services.includes(service)),
@@ -91,6 +89,22 @@ export const toScratchSpec = (spec: ServiceSpec, copy: Copy): ServiceSpec => {
     members: spec.members && { volumes },
     primary: spec.primary,
   })
+}
+
+/** The networks have the names that `up` would give them, so that further members can join this one. */
+const toScratchAttachments = ({ networking, container_name }: ServiceSpec, project: string) => {
+  const own = (networking?.attachments ?? []).map(({ network: { labels, name }, aliases }) => ({
+    key: labels['com.docker.compose.network'] ?? name,
+    aliases,
+  }))
+  return (own.length > 0 ? own : [{ key: 'default', aliases: [] }]).map(({ key, aliases }) => ({
+    network: {
+      ...toNetworkDefinition({ name: project, services: {} }, key, new Map()),
+      internal: true,
+    },
+    is_default: false,
+    aliases: container_name ? [...aliases, container_name] : aliases,
+  }))
 }
 
 /** Of the host's paths, only those stay that nobody writes to, and single files, all read-only. */
