@@ -34,6 +34,8 @@ export const PROJECT = '/srv/shop'
 const ENV = { HOME: '/srv/home/root', TMPDIR: '/srv', COMPOSE_FILE: `${PROJECT}/compose.yaml` }
 const TABLE = 'create table if not exists entries (id varchar(40) primary key);'
 const SERVERS = ['h1', 'h2', 'h3']
+/** A restore starts a second database first. */
+const COMMAND_MS = 600_000
 /** Shorter pauses also come from a busy machine. */
 const NOTABLE_GAP_MS = 1_500
 
@@ -106,7 +108,7 @@ export const openReplicatedDatabase = async (
 
   /** Runs the command on the laptop, for the cluster and the project. */
   const trySerfnode = async (...argv: string[]) => {
-    const { code, stdout, stderr } = await commandOn(laptop, argv, ENV)
+    const { code, stdout, stderr } = await commandOn(laptop, argv, ENV, COMMAND_MS)
     return { code, stdout, output: stdout + stderr }
   }
   const serfnode = async (...argv: string[]): Promise<string> => {

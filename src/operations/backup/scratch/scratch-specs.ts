@@ -65,7 +65,7 @@ export const toScratchSpec = (spec: ServiceSpec, copy: Copy): ServiceSpec => {
     host: {
       ...(Object.fromEntries(kept) as HostConfig),
       Mounts: mounts,
-      CpuShares: 256,
+      CpuShares: 512,
       OomScoreAdj: 1000,
     },
     files: [...spec.files, ...files],
