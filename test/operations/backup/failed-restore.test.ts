@@ -11,9 +11,12 @@ describe('a restore that has failed', () => {
       textOf(error),
       /refused\nthe services run on the data that they had\nits own advice$/,
     )
-    assert.deepEqual(lines.slice(1), ['warning: refused; putting the present data back'])
+    assert.deepEqual(lines.slice(2), ['warning: refused; putting the present data back'])
     const early = await runWatched(prepare({}, withFault('store', 2, refuse)))
-    assert.deepEqual([listActs(early.calls).slice(-2), early.lines], [['store', 'start'], []])
+    assert.deepEqual(
+      [listActs(early.calls).slice(-2), early.lines.slice(1)],
+      [['store', 'start'], []],
+    )
   })
 
   test('starts nothing on a mix of old and new', async () => {

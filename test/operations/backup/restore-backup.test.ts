@@ -100,9 +100,25 @@ describe('backup restore', () => {
     )
   })
 
+  test('asks on new servers too if the database is in a folder with content, on a share, or elsewhere', async () => {
+    const asks = async (from: string, to: string, changes = {}) => {
+      const project = await loadProject(SHOP.replace(from, to))
+      return (
+        (await restore({ deployed: [], project, left: ['./pgdata', '/run'], ...changes })).questions
+          .length > 0
+      )
+    }
+    const volume = '"data:/var/lib/mysql"'
+    assert.ok(await asks(volume, '"./pgdata:/var/lib/mysql"'))
+    assert.ok(await asks('{ data: ,', '{ data: { driver_opts: { type: nfs } },'))
+    assert.ok(await asks('', '', { settings: { commands: { db: { external: true } } } }))
+    assert.ok(!(await asks(volume, `${volume}, "./pgdata:/conf:ro", "/run:/run"`)))
+    assert.ok(!(await asks('"uploads:/uploads"', '"uploads:/uploads", "./pgdata:/other"')))
+  })
+
   test('says what it has restored, and gives advice for the same project', async () => {
     const flags = ['-p shop']
-    assert.deepEqual((await restore({ request: { flags } })).lines.slice(1), [
+    assert.deepEqual((await restore({ request: { flags } })).lines.slice(2), [
       'to return to the present data later: serfnode backup restore -p shop --from undo1',
       'restored shop_uploads, ./media, the data of db',
     ])

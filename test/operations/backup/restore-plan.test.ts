@@ -50,6 +50,14 @@ describe('the backup that a restore takes', () => {
     )
   })
 
+  test('is offered for the same project as was asked for', () => {
+    const backups = backupsOf(taken(FIRST), taken(THIRD, { series: 'b' }))
+    assert.match(
+      refusalOf(() => chooseBackup(backups, { flags: ['-f a.yaml', '--as look'] })),
+      /: serfnode backup restore -f a.yaml --as look --from 2027-01-03T03$/,
+    )
+  })
+
   test('is the newest with the service, and must be named for the project if the newest is partial', () => {
     const backups = backupsOf(taken(FIRST), taken(SECOND, { kind: 'partial', lacks: ['db'] }))
     assert.deepEqual(

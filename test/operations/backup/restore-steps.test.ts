@@ -45,7 +45,9 @@ describe('a restore', () => {
       ],
       ...['start', 'migrate', 'start'],
     ])
-    assert.deepEqual(good.lines, ['to return to the present data later: restore --from undo1'])
+    assert.deepEqual(good.lines.slice(1), [
+      'to return to the present data later: restore --from undo1',
+    ])
   })
 
   test('loads the present data into the scratch copy, and the backup over it', async () => {
@@ -126,13 +128,13 @@ describe('a restore', () => {
       'replace',
     ])
     assert.deepEqual(
-      [good.data, good.undos.get('undo1')?.parts.length, good.lines.length],
+      [good.data, good.undos.get('undo1')?.parts.length, good.lines.slice(1).length],
       [all('old'), 3, 1],
     )
   })
 
   test('on new servers makes no scratch copy, and places the volumes before the services', async () => {
-    const { calls, wrongs, data } = await runWatched(
+    const { calls, wrongs, data, lines } = await runWatched(
       prepare({ hasData: false }, () => openShop([])),
     )
     assert.deepEqual(listActs(calls), [
@@ -146,7 +148,7 @@ describe('a restore', () => {
       'store',
       'replace',
     ])
-    assert.deepEqual([wrongs, data], [[], all('old')])
+    assert.deepEqual([wrongs, data, lines], [[], all('old'), []])
     assert.deepEqual(requestOf(calls, 'verify')['parts'], [BACKUP['media'], BACKUP['db']])
   })
 

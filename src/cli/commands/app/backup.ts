@@ -1,5 +1,5 @@
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
-import { requireHost } from '../../../connect/nodes/find-host.ts'
+import { findHost, requireHost } from '../../../connect/nodes/find-host.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { toServiceKey } from '../../../lib/replica-key.ts'
 import { shellQuote } from '../../../lib/strings.ts'
@@ -10,6 +10,7 @@ import {
   openRestore,
   restoreBackup,
 } from '../../../operations/backup/restore/restore-backup.ts'
+import { startHost } from '../../../operations/hosts/host-node.ts'
 import {
   type ProjectOptions,
   requireProject,
@@ -55,7 +56,7 @@ const COLUMNS: Column<Backup>[] = [
 export const backupLs = defineCommand<ProjectOptions & { json?: boolean }>({
   summary: "list the project's off-site backups",
   description:
-    'Reads the repository that x-serfnode.backup names, so it also works on a new cluster. The oldest comes first, and times are in UTC. See docs/data/backups.md.',
+    'Reads the repository that x-serfnode.backup names, so it also works on a new cluster, and starts a node if the host has none. The oldest comes first, and times are in UTC. See docs/data/backups.md.',
   arguments: [],
   options: [...projectOptions(), jsonOption()],
   examples: [['serfnode backup ls', 'the same as: serfnode backup']],
@@ -65,7 +66,7 @@ export const backupLs = defineCommand<ProjectOptions & { json?: boolean }>({
     const project = await requireProject(options, context, 'backup ls', { runsEnvCommand: true })
     const worker = await openWorker(
       await requireBackupSettings(project),
-      await requireHost(context),
+      (await findHost(context)) ?? (await startHost(context)),
       context,
     )
     const backups = await worker('list', { skipsUnreadable: true })

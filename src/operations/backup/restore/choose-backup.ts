@@ -4,7 +4,12 @@ import { formatSize } from '../../../spec/units.ts'
 import { formatUtc } from '../../../views/text/format.ts'
 import { type Backup, sizeOf } from '../backup-catalog.ts'
 
-export type RestoreScope = { service?: string | undefined; from?: string | undefined }
+export type RestoreScope = {
+  service?: string | undefined
+  from?: string | undefined
+  /** Those that have chosen the project. Advice without them would act on another. */
+  flags?: readonly string[]
+}
 
 const LIST_HINT = [{ text: 'to list the backups', command: 'serfnode backup ls' }]
 
@@ -14,7 +19,7 @@ export const describeBackup = (backup: Backup): string =>
 /** `backups` has the oldest first. Throws CommandError. */
 export const chooseBackup = (
   backups: readonly Backup[],
-  { service, from }: RestoreScope,
+  { service, from, flags = [] }: RestoreScope,
 ): Backup => {
   if (from !== undefined) {
     const named = backups.find(({ id }) => id === from)
@@ -33,7 +38,9 @@ export const chooseBackup = (
     const hint = choices.map((backup) => [
       {
         text: `${describeBackup(backup)}${backup.lacks.length > 0 ? `, without ${backup.lacks.join(', ')}` : ''}`,
-        command: `serfnode backup restore ${service ? `${service} ` : ''}--from ${backup.id}`,
+        command: ['serfnode backup restore', service ?? [], flags, '--from', backup.id]
+          .flat()
+          .join(' '),
       },
     ])
     throw new CommandError('conflict', `${reason}; choose one`, { hint })

@@ -12,6 +12,7 @@ import { isJob, isRunning, type ReplicaTarget, targetName } from '../../lifecycl
 import { dependsOn, inStartOrder } from '../../lifecycle/service-graph.ts'
 import { awaitReady, startReplicas } from '../../lifecycle/start-replicas.ts'
 import { stopReplicas } from '../../lifecycle/stop-replicas.ts'
+import { unique } from '../../mounts/path-facts.ts'
 import type { UpOptions } from '../../up/options.ts'
 import { upProject } from '../../up/up-project.ts'
 import { deploySpecs } from '../deploy-specs.ts'
@@ -87,6 +88,8 @@ export const createRestoreActions = (
       const targets = (await control.targets({ withOneOffs: true })).filter(
         (each) => keys.includes(keyOf(each)) && hasHost(each) && (isRunning(each) || !isJob(each)),
       )
+      const live = unique(targets.filter(isRunning).map(keyOf))
+      if (live.length > 0) context.err.line(`stopping ${live.join(', ')}`)
       // A last standby copy would only prolong the outage, since each volume is replaced or in use again soon.
       assertNoProblems(await stopReplicas(control, targets, { skipsCopies: true }))
     },

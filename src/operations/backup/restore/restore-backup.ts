@@ -24,7 +24,13 @@ import { hasLeftData } from './left-data.ts'
 import { planBackupRestore, renameVolumes } from './plan-backup-restore.ts'
 import { planOutage } from './plan-outage.ts'
 import { createRestoreActions } from './restore-actions.ts'
-import { describeConsequence, refuseOtherProject, refuseUnmountedPaths } from './restore-guards.ts'
+import {
+  describeConsequence,
+  hasOutsideData,
+  listOverwrittenPaths,
+  refuseOtherProject,
+  refuseUnmountedPaths,
+} from './restore-guards.ts'
 import { type RestoreActions, runRestore } from './restore-steps.ts'
 
 export type BackupRestoreRequest = RestoreScope & {
@@ -32,8 +38,6 @@ export type BackupRestoreRequest = RestoreScope & {
   as?: LoadedProject | undefined
   discardCurrent?: boolean | undefined
   skipRehearsal?: boolean | undefined
-  /** The flags that have chosen the project, for advice. */
-  flags: readonly string[]
 }
 
 /** `source` and `actions` have the workers of the backup's project, and of the one that gets its data. */
@@ -94,7 +98,7 @@ export const restoreBackup = async (
   context: Pick<OperationContext, 'err' | 'signal' | 'engine'>,
 ): Promise<void> => {
   const { err } = context
-  const { service, from, as, flags } = request
+  const { service, from, as, flags = [] } = request
   const { source, actions } = opened
   const project = as ?? original
   const settings = { ...opened.settings, project: project.name }
@@ -113,8 +117,9 @@ export const restoreBackup = async (
   const outage = planOutage(plan, service === undefined, settings, cluster)
   const isCopy = as !== undefined && names.length === 0
   // A scratch copy has volumes in place of folders.
-  const paths = isCopy ? [] : plan.paths.map(({ path }) => path)
-  const hasData = names.length > 0 || (await opened.hasLeftData(paths))
+  const paths = isCopy ? [] : listOverwrittenPaths(plan, listProjectMounts(project))
+  const isElsewhere = !isCopy && plan.dumped.some((name) => hasOutsideData(name, project, settings))
+  const hasData = names.length > 0 || isElsewhere || (await opened.hasLeftData(paths))
   if (as) refuseOtherProject(original.name, plan, outage, settings, { isCopy, hasData })
   if (!isCopy) refuseUnmountedPaths(plan, listProjectMounts(project))
   const gaps = index.missing.filter(

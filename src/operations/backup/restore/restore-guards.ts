@@ -1,10 +1,35 @@
 // What a restore refuses before it changes anything, and what it asks. Pure.
 import { CommandError } from '../../../lib/command-error.ts'
 import { isInProject, splitServiceKey } from '../../../lib/replica-key.ts'
+import type { ComposeProject } from '../../../spec/compose/model.ts'
 import type { ProjectMount } from '../../../spec/compose/project-paths.ts'
+import { listVolumeKeys } from '../../../spec/compose/standby.ts'
+import { isSystemPath } from '../../../spec/container/mount-path.ts'
 import { BACKUP_SERVICE, type BackupSettings } from '../../../spec/service/backup.ts'
 import type { BackupRestorePlan } from './plan-backup-restore.ts'
 import type { Outage } from './plan-outage.ts'
+
+/** A dump overwrites a folder too, if its database is in one. */
+export const listOverwrittenPaths = (
+  { paths, dumped }: BackupRestorePlan,
+  mounts: readonly ProjectMount[],
+): string[] => [
+  ...paths.map(({ path }) => path),
+  ...mounts.flatMap(({ service, isReadOnly, source, path = source }) =>
+    dumped.includes(service) && !isReadOnly && !isSystemPath(source) ? path : [],
+  ),
+]
+
+/** Even new servers may reach the data of this service. */
+export const hasOutsideData = (
+  service: string,
+  { services, volumes = {} }: ComposeProject,
+  { commands }: Pick<BackupSettings, 'commands'>,
+): boolean =>
+  commands[service]?.external === true ||
+  listVolumeKeys(services[service] ?? {}).some(
+    (key) => volumes[key]?.driver ?? volumes[key]?.driver_opts,
+  )
 
 /** A service is created from the Compose file to give such a path its place. */
 export const refuseUnmountedPaths = (

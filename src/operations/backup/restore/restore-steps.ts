@@ -95,7 +95,7 @@ const listPresent = ({
 /** Does all that the restore will do, but to a scratch copy: it saves the present data, and loads the backup over that. */
 const prove = async (
   { plan, cluster }: { plan: BackupRestorePlan; cluster: RestoredCluster },
-  { settings, hasData, discardCurrent, skipRehearsal }: Restore,
+  { settings, hasData, discardCurrent, skipRehearsal, context }: Restore,
   { worker }: RestoreActions,
 ): Promise<void> => {
   const present = listPresent(plan)
@@ -108,6 +108,10 @@ const prove = async (
   // An import changes nothing until all has arrived, so volumes are read twice only to spare an outage in vain.
   const files = [...(hasData && plan.volumes ? [plan.volumes] : []), ...plan.paths]
   const unloaded = plan.dumps.filter((part) => !services.includes(part.services[0] ?? ''))
+  if (services.length > 0)
+    context.err.line(
+      'first a trial while the site runs: the present data into a scratch copy, and the backup over it',
+    )
   await worker('verify', { parts: [...files, ...unloaded] })
   const trial =
     hasData && !discardCurrent ? await save({ ...present, isTrial: true }, worker) : undefined
@@ -149,7 +153,7 @@ const save = async (
 const replaceData = async (
   plan: BackupRestorePlan,
   outage: Outage,
-  { project, discardCurrent, toCommand, context }: Restore,
+  { project, hasData, discardCurrent, toCommand, context }: Restore,
   actions: RestoreActions,
   progress: Progress,
 ): Promise<void> => {
@@ -163,7 +167,8 @@ const replaceData = async (
       worker,
     )
     const id = progress.undo?.id
-    if (id && !into?.id) context.err.line(`to return to the present data later: ${toCommand(id)}`)
+    if (hasData && id && !into?.id)
+      context.err.line(`to return to the present data later: ${toCommand(id)}`)
   }
   const present = listPresent(plan)
   await saveMore(present)
@@ -231,9 +236,10 @@ const recover = async (
       warn(context.err, printable(describeError(second)))
     const stopped = `${outage.writers.join(', ') || 'no service'} may be stopped`
     if (!isChanged) return fail(`nothing was replaced, but ${stopped}; an up starts them`)
-    const next = undo?.id
-      ? `to return to the earlier data, and start them: ${toCommand(undo.id)} --discard-current`
-      : 'repeat the command, and then run up'
+    const next =
+      undo?.id && restore.hasData
+        ? `to return to the earlier data, and start them: ${toCommand(undo.id)} --discard-current`
+        : 'repeat the command, and then run up'
     return fail(
       `the restore is unfinished, so the data may be a mix of old and new, and ${stopped}\n${next}`,
     )
