@@ -18,6 +18,7 @@ const READERS = {
   'spec/yaml/syntax-errors.ts': 'the YAML parser',
   'cluster/rpc/errors.ts': 'OpenSSL',
   'runtime/volumes/copies/workspace.ts': 'rsync',
+  'operations/backup/worker/restic-faults.ts': 'restic',
   'dashboard/model/hosts.ts': 'none: it only leaves out a text that is shown twice',
 }
 

@@ -34,13 +34,12 @@ export const chooseBackup = (
     throw new CommandError('not-found', `there is no backup of ${service ?? 'the project'}`, {
       hint: LIST_HINT,
     })
+  const scope = service ? [service, ...flags] : flags
   const refuse = (reason: string, choices: readonly Backup[]): never => {
     const hint = choices.map((backup) => [
       {
         text: `${describeBackup(backup)}${backup.lacks.length > 0 ? `, without ${backup.lacks.join(', ')}` : ''}`,
-        command: ['serfnode backup restore', service ?? [], flags, '--from', backup.id]
-          .flat()
-          .join(' '),
+        command: `serfnode backup restore ${[...scope, '--from', backup.id].join(' ')}`,
       },
     ])
     throw new CommandError('conflict', `${reason}; choose one`, { hint })
