@@ -77,6 +77,8 @@ service:
   - { schedule: "@daily", autoscale: { min: 1, max: 2, connections: 50 }, ingress: shop.example.com, members: true }
   - backup: false
   - backup: { dump: pg_dump, restore: [pg_restore] }
+  - backup: postgres
+  - backup: { type: mariadb, replaces: [/data], omits: [test], external: true }
   - { ingress: { url: shop.example.com/api, port: 80, ${ROUTE_KEYS.join(', ')} } }
 volume:
   - standby: 5m
