@@ -202,8 +202,8 @@ describe('off-site backups of a shop on three hosts', { skip: noLab() }, () => {
 
   test("when the job's host dies in a run, that is an alert, and another host takes the next backup", async () => {
     const before = await listBackups()
-    const jobHost = await findHostWith('shop-serfnode-backup')
     await follow('serfnode backup now --detach')
+    const jobHost = await eventually(() => findHostWith('shop-serfnode-backup'))
     await untilMatch(
       () => jobHost.exec(['sh', '-c', 'docker top shop-serfnode-backup-1 || true']),
       /restic backup/,

@@ -66,8 +66,7 @@ export const createRestoreActions = (
       specs: await readDeployedSpecs(host),
     }),
 
-    create: async (services) => {
-      // A deployed service would stay bound to the removed host that had its folder.
+    remove: async (services) => {
       const stranded = (await listDeployed()).flatMap(({ name }) =>
         services.includes(name) && Object.hasOwn(project.services, name) ? name : [],
       )
@@ -75,8 +74,9 @@ export const createRestoreActions = (
       await removeServices(project.name, stranded, { host, progress, context }).finally(
         progress.done,
       )
-      await up(services, { start: false, deps: false, allowNewFolders: true })
     },
+
+    create: (services) => up(services, { start: false, deps: false, allowNewFolders: true }),
 
     deploy: (services) => up(services, { recreate: false }),
 

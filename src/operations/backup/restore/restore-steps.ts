@@ -20,10 +20,12 @@ import {
 } from './plan-backup-restore.ts'
 import { type Outage, planOutage } from './plan-outage.ts'
 
-/** `create` and `deploy` take the project's services, and the others the names of an `Outage`. */
+/** `remove`, `create` and `deploy` take the project's services, and the others the names of an `Outage`. */
 export type RestoreActions = {
   worker: BackupWorker
   observe(): Promise<RestoredCluster>
+  /** Those that are deployed, and that the Compose file can create again. */
+  remove(services: readonly string[]): Promise<void>
   /** From the Compose file, without starting them. */
   create(services: readonly string[]): Promise<void>
   deploy(services: readonly string[]): Promise<void>
@@ -173,6 +175,8 @@ const replaceData = async (
   const present = listPresent(plan)
   await saveMore(present)
   await actions.stop(outage.databases)
+  // A deployed service would tie its volumes to the removed host that had its folder.
+  await actions.remove(created)
   if (volumes) {
     progress.isChanged = true
     const services = sets.flatMap((set) => set.services)
