@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { failEachCall, runWatched } from '../../support/failing-calls.ts'
 import { SETTINGS } from './fixtures.ts'
-import { openShop } from './restored-shop.ts'
+import { HOSTS, openShop } from './restored-shop.ts'
 import {
   ALL,
   all,
@@ -121,6 +121,7 @@ describe('a restore', () => {
       'trial',
       'copy',
       'store',
+      'remove',
       'importVolumes',
       'create',
       'store',
@@ -140,6 +141,7 @@ describe('a restore', () => {
     assert.deepEqual(listActs(calls), [
       'verify',
       'store',
+      'remove',
       'importVolumes',
       'create',
       'store',
@@ -187,6 +189,18 @@ describe('a restore', () => {
       [listActs(calls).slice(0, 4), data],
       [['verify', 'copy', 'stop', 'importVolumes'], all('old')],
     )
+  })
+
+  test('removes a service whose folder was on a removed host before it imports its volumes', async () => {
+    const open = (): Shop => {
+      const shop = openShop()
+      const { observe } = shop.actions
+      const hosts = (): [] | typeof HOSTS => (shop.data['uploads'] === 'old' ? HOSTS : [])
+      shop.actions.observe = async () => ({ ...(await observe()), hosts: hosts() })
+      return shop
+    }
+    const { calls } = await runWatched(prepare({ service: 'web' }, open))
+    assert.match(listActs(calls).join(' '), /store remove importVolumes stop create/)
   })
 
   test("of one service's files stops only that, and of the project's all", async () => {

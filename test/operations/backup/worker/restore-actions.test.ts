@@ -222,6 +222,7 @@ describe('the services that a restore makes from the Compose file', () => {
 
   test('are created anew and not started, without those that they need', async (t) => {
     const { actions, listPosts, listStored } = await openFile(t)
+    await actions.remove(['web', 'old'])
     await actions.create(['web', 'old'])
     assert.deepEqual(listPosts('down'), ['/v1/projects/shop/down?only=web'])
     const [{ services }] = listStored()
@@ -238,6 +239,7 @@ describe('the services that a restore makes from the Compose file', () => {
 
   test('are none if the file has none of them, although up would then take all', async (t) => {
     const { actions, listPosts } = await openFile(t)
+    await actions.remove(['old'])
     await actions.create(['old'])
     await actions.deploy([])
     assert.deepEqual(listPosts(''), [])
