@@ -1,6 +1,5 @@
 // The folders and files of hosts to which the services of a project write. Pure.
-import { UNIVERSAL_PATHS } from '../../spec/compose/placement.ts'
-import { isSystemPath, isWithin } from '../../spec/container/mount-path.ts'
+import { isSystemPath, isWithin, UNIVERSAL_PATHS } from '../../spec/container/mount-path.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 
 export type WritablePath = {

@@ -1,3 +1,4 @@
+import { UNIVERSAL_PATHS } from '../container/mount-path.ts'
 import type { PlacementConstraint, PlacementSpec } from '../service/service-spec.ts'
 import type { ComposeMount, ComposeProject, ComposeService } from './model.ts'
 import { volumeName } from './mounts.ts'
@@ -20,11 +21,6 @@ export const partitionPolicy = (
   // Members find their own majority.
   return on_cut ?? (members ? undefined : project['x-serfnode']?.on_cut) ?? 'both'
 }
-
-/**
- * Host paths that exist on every host and hold no data, so mounting them does not pin a service.
- */
-export const UNIVERSAL_PATHS = /^\/(etc\/(localtime|timezone)$|usr\/share\/zoneinfo)/
 
 type PlacementInputs = {
   /** The paths that the image declares as volumes. */

@@ -17,3 +17,16 @@ const SYSTEM_PATH =
 
 /** It describes its machine, so a copy of it is of no use. */
 export const isSystemPath = (path: string): boolean => SYSTEM_PATH.test(path)
+
+/**
+ * Host paths that exist on every host and hold no data, so mounting them does not pin a service.
+ */
+export const UNIVERSAL_PATHS = /^\/(etc\/(localtime|timezone)$|usr\/share\/zoneinfo)/
+
+/** Sockets, devices and the kernel's files. */
+const WITHOUT_DATA =
+  /^\/(proc|sys|dev|cgroup|(var\/)?run|(usr\/)?lib\/modules|etc\/machine-id)(\/|$)|\.sock(et)?$/
+
+/** Whether a service that mounts this path for writing may keep files there. */
+export const mayHoldData = (path: string): boolean =>
+  !WITHOUT_DATA.test(path) && !UNIVERSAL_PATHS.test(path)

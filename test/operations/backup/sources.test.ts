@@ -29,7 +29,8 @@ const CLUSTER = {
     service('resizer', {
       mounts: [
         mount('./media/small'),
-        ...['/var/run/docker.sock', '/etc/localtime', '/'].map((path) => mount(path)),
+        ...['/var/run/docker.sock', '/etc/localtime', '/lib/modules'].map((path) => mount(path)),
+        mount('/', ['h1'], false),
       ],
     }),
     service('other', { project: 'blog', mounts: [mount('/srv/blog')] }),
@@ -105,6 +106,28 @@ describe('what a backup has', () => {
       list({ skipped: ['m', 'g'], exclude: ['shop_l'] }, { services: [], sets: [], volumes }),
       [],
     )
+  })
+
+  test("has a gap for each of the host's own folders that a service writes to", () => {
+    const volumeFolder = '/var/lib/docker/volumes/old/_data'
+    const services = [
+      service('web', { mounts: ['/tmp', '/var/log', '/var/log/web'].map((path) => mount(path)) }),
+      service('cron', { mounts: [mount('/tmp'), mount('/var/log', ['h1'], false)] }),
+      service('wiki', { mounts: [mount(volumeFolder)] }),
+    ]
+    const found = (settings = {}) => {
+      const cluster = { ...CLUSTER, services, sets: [], volumes: [] }
+      const { paths, gaps } = listSources({ ...SETTINGS, ...settings }, cluster as never)
+      return [paths.map(({ path }) => path), gaps.map((gap) => `${gap.what} of ${gap.services}`)]
+    }
+    assert.deepEqual(found(), [
+      ['/var/log/web'],
+      ['/tmp of web,cron', '/var/log of web', `${volumeFolder} of wiki`],
+    ])
+    assert.deepEqual(found({ exclude: ['/tmp', '/var/log'], skipped: ['wiki'] }), [
+      ['/var/log/web'],
+      [],
+    ])
   })
 
   test('has such a gap also beside volumes that are copied, but not before a restore', () => {

@@ -1,5 +1,6 @@
 // What a backup is to have. Pure.
 import { isInProject, splitServiceKey } from '../../../lib/replica-key.ts'
+import { isSystemPath, mayHoldData } from '../../../spec/container/mount-path.ts'
 import { BACKUP_SERVICE, type BackupSettings } from '../../../spec/service/backup.ts'
 import type { SetVolume, VolumeSet } from '../../../spec/service/volume-sets.ts'
 import { shortVolumeName } from '../../../views/diagnosis/custody-notes.ts'
@@ -24,7 +25,7 @@ export type BackupSources = {
   dumps: string[]
   sets: VolumeSet[]
   paths: WritablePath[]
-  /** The volumes that are in no set, and so cannot be copied. */
+  /** What cannot be copied: the volumes that are in no set, and the host's own folders. */
   gaps: BackupGap[]
 }
 
@@ -90,6 +91,27 @@ export const listSources = (
     dumps: Object.keys(commands).filter(hasData),
     sets,
     paths: listWritablePaths(included),
-    gaps: [...new Map(gaps.map((gap) => [gap.what, gap])).values()],
+    gaps: [
+      ...new Map([...gaps, ...listHostFolders(included)].map((gap) => [gap.what, gap])).values(),
+    ],
   }
+}
+
+/** A restore deletes the other files in a path, so it could never bring back all of `/etc` or `/tmp`. */
+const listHostFolders = (
+  services: readonly Pick<ServiceView, 'name' | 'mounts'>[],
+): BackupGap[] => {
+  const writes = (mounts: ServiceView['mounts'] = []): string[] =>
+    mounts.flatMap(({ is_writable, source }) => (is_writable ? source : []))
+  return services
+    .flatMap(({ mounts }) => writes(mounts))
+    .filter((source) => isSystemPath(source) && mayHoldData(source))
+    .map((source) => ({
+      services: services.flatMap(({ name, mounts }) =>
+        writes(mounts).includes(source) ? name : [],
+      ),
+      what: source,
+      reason:
+        "it is the host's own; mount a folder of the project in its place, add :ro, or list it in exclude",
+    }))
 }

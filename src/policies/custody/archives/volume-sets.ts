@@ -7,7 +7,7 @@ import type { DataVolume } from '../../../scheduler/custody/records.ts'
 import { listFolderUsers, locateVolume } from '../../../scheduler/data-locality.ts'
 import { type ClusterState, hostName, volumeKey } from '../../../scheduler/state.ts'
 import type { ClusterView } from '../../../scheduler/view.ts'
-import { UNIVERSAL_PATHS } from '../../../spec/compose/placement.ts'
+import { mayHoldData } from '../../../spec/container/mount-path.ts'
 import { listBinds } from '../../../spec/service/folder-conversion.ts'
 import { memberOfVolume } from '../../../spec/service/members.ts'
 import {
@@ -27,9 +27,6 @@ type OwnedData = DataVolume & { service: string }
 
 /** Without a `name` it holds no data. */
 type Gap = Omission & Partial<UnsavedData>
-
-/** Sockets, devices and the kernel's files. */
-const WITHOUT_DATA = /^\/(proc|sys|dev|(var\/)?run)(\/|$)|\.sock(et)?$/
 
 export const listVolumeSets = (view: ClusterView): VolumeSets => {
   const { state } = view
@@ -146,7 +143,7 @@ const listOtherData = (state: ClusterState, service: string, spec: ServiceSpec):
       what: 'the volumes of its members; save a dump of its data instead',
     })
   for (const { source, path = source, isWritable } of placement.has_folder ? listBinds(spec) : [])
-    if (isWritable && !WITHOUT_DATA.test(source) && !UNIVERSAL_PATHS.test(source))
+    if (isWritable && mayHoldData(source))
       gaps.push({ name: path, what: `the mounted path ${source}` })
   for (const source of host.VolumesFrom ?? []) gaps.push(describeLender(state, source))
   return gaps.map((gap) => ({ service, ...gap }))
