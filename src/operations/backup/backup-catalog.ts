@@ -11,6 +11,8 @@ export const INDEX_FILE = 'index.json'
 export const REHEARSAL_FILE = 'rehearsed'
 /** It notes that its backup has failed a rehearsal. */
 export const FAILURE_FILE = 'failed'
+/** The `what` of a gap that is a service's dump. */
+export const DUMP_GAP = 'the dump'
 
 const SnapshotIdSchema = v.pipe(v.string(), v.regex(/^[0-9a-f]{8,64}$/))
 

@@ -9,6 +9,7 @@ import {
   type ServiceSpec,
   ServiceSpecSchema,
 } from '../../spec/service/service-spec.ts'
+import { withDependencies } from '../lifecycle/service-graph.ts'
 import type { Specs } from '../up/adjust-specs.ts'
 
 const PREFIX = 'service/'
@@ -37,9 +38,5 @@ export const selectSpecs = (specs: DeployedSpecs, project: string): Specs =>
     ),
   )
 
-/** These services and all that they depend on, directly or not. */
-export const withNeeded = (names: readonly string[], specs: Specs): string[] => {
-  const found = new Set(names)
-  for (const name of found) for (const { service } of specs[name]?.needs ?? []) found.add(service)
-  return [...found]
-}
+export const withNeeded = (names: readonly string[], specs: Specs): string[] =>
+  withDependencies(names, (name) => specs[name]?.needs.map(({ service }) => service))

@@ -2,7 +2,12 @@ import { STATE_DIR } from '../../cluster/secret/secret-file.ts'
 import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
 import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { resolveEngineAddress } from '../../connect/engine/connect.ts'
-import { assertNoOutage, findHostNode, runsServices } from '../../connect/nodes/find-host.ts'
+import {
+  assertNoOutage,
+  findHost,
+  findHostNode,
+  runsServices,
+} from '../../connect/nodes/find-host.ts'
 import { isNode, listNodes } from '../../connect/nodes/nodes.ts'
 import type {
   ContainerInspect,
@@ -230,3 +235,7 @@ export const startHost = async (context: OperationContext): Promise<HostClient> 
   const node = await ensureHostNode(docker, context, progress).finally(progress.done)
   return createHostClient(docker, node.Id, context.signal)
 }
+
+/** Unlike `startHost`, it never upgrades a node that runs. */
+export const findOrStartHost = async (context: OperationContext): Promise<HostClient> =>
+  (await findHost(context)) ?? startHost(context)

@@ -9,27 +9,27 @@ export type ServiceLinks = { project: string; name: string; needs: readonly stri
 
 const keyOf = ({ project, service }: ServiceName): string => toServiceKey(project, service)
 
-/** Everything that a service depends on, directly or not. Services of two files may form a cycle. */
-const findDependencies = (
-  { project, service }: ServiceName,
-  graph: readonly ServiceLinks[],
-): Set<string> => {
-  const found = new Set([service])
-  for (const current of found) {
-    const links = graph.find((each) => each.project === project && each.name === current)
-    for (const dependency of links?.needs ?? []) found.add(dependency)
-  }
-  found.delete(service)
-  return found
+/** These services and all that they depend on, directly or not. Services of two files may form a cycle. */
+export const withDependencies = (
+  names: readonly string[],
+  needsOf: (name: string) => readonly string[] | undefined,
+): string[] => {
+  const found = new Set(names)
+  for (const name of found) for (const dependency of needsOf(name) ?? []) found.add(dependency)
+  return [...found]
 }
 
 export const dependsOn = (
-  dependent: ServiceName,
+  { project, service }: ServiceName,
   dependency: ServiceName,
   graph: readonly ServiceLinks[],
 ): boolean =>
-  dependent.project === dependency.project &&
-  findDependencies(dependent, graph).has(dependency.service)
+  project === dependency.project &&
+  service !== dependency.service &&
+  withDependencies(
+    [service],
+    (name) => graph.find((each) => each.project === project && each.name === name)?.needs,
+  ).includes(dependency.service)
 
 /** Groups the items so that each depends only on items of earlier groups. */
 export const inStartOrder = <Item extends ServiceName>(

@@ -43,7 +43,7 @@ describe('a restore', () => {
         'replace',
         'replace',
       ],
-      ...['start', 'migrate', 'start'],
+      ...['startFor', 'migrate', 'start'],
     ])
     assert.deepEqual(good.lines.slice(1), [
       'to return to the present data later: restore --from undo1',
@@ -169,7 +169,7 @@ describe('a restore', () => {
     const { calls, wrongs } = await runWatched(prepare({ index }))
     assert.deepEqual(
       [listActs(calls).slice(3, 10), wrongs],
-      [['stop', 'store', 'stop', 'importVolumes', 'stop', 'start', 'replace'], []],
+      [['stop', 'store', 'stop', 'importVolumes', 'stop', 'startFor', 'replace'], []],
     )
     const down = await runWatched(prepare({ index }, () => openShop([])))
     assert.deepEqual(listActs(down.calls), [

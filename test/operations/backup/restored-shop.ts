@@ -129,15 +129,15 @@ export const openShop = (deployed = Object.keys(SPECS)) => {
     stop: async (keys: readonly string[]) => {
       for (const key of keys) running.delete(key)
     },
-    start: async (names: readonly string[], only?: readonly string[]) => {
-      const needed =
-        only &&
-        withNeeded(
-          only.map((key) => key.slice(5)),
-          SPECS,
-        ).map((name) => `shop/${name}`)
-      for (const key of names.map((name) => name.replace(/\.1$/, '')))
-        if (needed?.includes(key) ?? true) running.add(key)
+    start: async (names: readonly string[]) => {
+      for (const name of names) running.add(name.replace(/\.1$/, ''))
+    },
+    startFor: async (services: readonly string[], names: readonly string[]) => {
+      const needed = withNeeded(
+        services.map((key) => key.slice(5)),
+        SPECS,
+      )
+      for (const name of needed) if (names.includes(`shop/${name}.1`)) running.add(`shop/${name}`)
     },
     migrate: async (jobs: readonly string[]) => {
       if (!jobs.includes('shop/migrate')) return

@@ -40,7 +40,7 @@ const describeCall = ({ name, args: [first, request] }: Call): string => {
 
 /** Without the calls that only look, or that have nothing to act on. */
 export const listActs = (calls: readonly Call[]): string[] =>
-  calls.filter(({ name, args }) => name !== 'observe' && `${args.at(-1)}` !== '').map(describeCall)
+  calls.filter(({ name, args }) => name !== 'observe' && `${args[0]}` !== '').map(describeCall)
 
 export const requestOf = (calls: readonly Call[], action: string) =>
   calls.find((call) => describeCall(call) === action)?.args[1] as Record<string, never[]>

@@ -1,5 +1,5 @@
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
-import { findHost, requireHost } from '../../../connect/nodes/find-host.ts'
+import { requireHost } from '../../../connect/nodes/find-host.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { toServiceKey } from '../../../lib/replica-key.ts'
 import { shellQuote } from '../../../lib/strings.ts'
@@ -10,7 +10,7 @@ import {
   openRestore,
   restoreBackup,
 } from '../../../operations/backup/restore/restore-backup.ts'
-import { startHost } from '../../../operations/hosts/host-node.ts'
+import { findOrStartHost } from '../../../operations/hosts/host-node.ts'
 import {
   type ProjectOptions,
   requireProject,
@@ -66,7 +66,7 @@ export const backupLs = defineCommand<ProjectOptions & { json?: boolean }>({
     const project = await requireProject(options, context, 'backup ls', { runsEnvCommand: true })
     const worker = await openWorker(
       await requireBackupSettings(project),
-      (await findHost(context)) ?? (await startHost(context)),
+      await findOrStartHost(context),
       context,
     )
     const backups = await worker('list', { skipsUnreadable: true })

@@ -7,7 +7,11 @@ import { BACKUP_SERVICE } from '../../../spec/service/backup.ts'
 import type { OperationContext } from '../../context.ts'
 import { removeServices } from '../../down/remove-services.ts'
 import { awaitCluster } from '../../hosts/await-cluster.ts'
-import { assertNoProblems, openReplicaControl } from '../../lifecycle/replica-control.ts'
+import {
+  assertNoProblems,
+  openReplicaControl,
+  type ReplicaControl,
+} from '../../lifecycle/replica-control.ts'
 import { isJob, isRunning, type ReplicaTarget, targetName } from '../../lifecycle/replica-target.ts'
 import { dependsOn, inStartOrder } from '../../lifecycle/service-graph.ts'
 import { awaitReady, startReplicas } from '../../lifecycle/start-replicas.ts'
@@ -28,6 +32,12 @@ const keyOf = ({ project, service }: ReplicaTarget): string => toServiceKey(proj
 /** A host that is only silent may still run it, so its stop must fail. */
 const hasHost = ({ engine, host }: ReplicaTarget): boolean =>
   engine !== undefined || (host !== undefined && host.state !== 'gone')
+
+const findTargets = async (
+  control: ReplicaControl,
+  names: readonly string[],
+): Promise<ReplicaTarget[]> =>
+  (await control.targets()).filter((each) => names.includes(targetName(each)) && hasHost(each))
 
 const toServiceName = (key: string) => ({
   project: projectOfKey(key),
@@ -94,22 +104,24 @@ export const createRestoreActions = (
       assertNoProblems(await stopReplicas(control, targets, { skipsCopies: true }))
     },
 
-    start: async (running, only) => {
-      if (only?.length === 0) return
+    start: async (running) => {
+      const control = await openReplicaControl(host, context)
+      const problems = await startReplicas(control, await findTargets(control, running))
+      await scaleSchedules(running, 1)
+      assertNoProblems(problems)
+    },
+
+    startFor: async (services, running) => {
+      if (services.length === 0) return
       const control = await openReplicaControl(host, context)
       const graph = await control.services()
-      const isWanted = (target: ReplicaTarget): boolean =>
-        only?.some(
+      const targets = (await findTargets(control, running)).filter((target) =>
+        services.some(
           (key) => key === keyOf(target) || dependsOn(toServiceName(key), target, graph),
-        ) ?? true
-      const targets = (await control.targets()).filter(
-        (each) => running.includes(targetName(each)) && hasHost(each) && isWanted(each),
+        ),
       )
-      const problems = await startReplicas(control, targets)
-      if (!only) await scaleSchedules(running, 1)
-      assertNoProblems(problems)
-      // A dump or a migration follows at once.
-      if (only) assertNoProblems(await awaitReady(control, targets, performance.now() + READY_MS))
+      assertNoProblems(await startReplicas(control, targets))
+      assertNoProblems(await awaitReady(control, targets, performance.now() + READY_MS))
     },
 
     migrate: async (jobs) => {

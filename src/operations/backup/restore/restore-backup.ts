@@ -1,7 +1,5 @@
 // `backup restore`: chooses a backup, refuses what cannot work, asks, and says what has happened.
-import type { HostClient } from '../../../connect/api/host-client.ts'
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
-import { findHost } from '../../../connect/nodes/find-host.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
 import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
@@ -9,7 +7,7 @@ import { listProjectMounts } from '../../../spec/compose/project-paths.ts'
 import type { BackupSettings } from '../../../spec/service/backup.ts'
 import type { OperationContext } from '../../context.ts'
 import { awaitCluster } from '../../hosts/await-cluster.ts'
-import { startHost } from '../../hosts/host-node.ts'
+import { findOrStartHost } from '../../hosts/host-node.ts'
 import { refuseOlderHosts } from '../../hosts/refuse-older-hosts.ts'
 import { unique } from '../../mounts/path-facts.ts'
 import { assertSameProject } from '../../project/same-project.ts'
@@ -56,7 +54,7 @@ export const openRestore = async (
   context: OperationContext,
 ): Promise<OpenedRestore> => {
   const settings = await requireBackupSettings(original)
-  const host: HostClient = (await findHost(context)) ?? (await startHost(context))
+  const host = await findOrStartHost(context)
   const { hosts, self } = await awaitCluster(host)
   refuseOlderHosts(
     hosts.filter(({ id }) => id === self),

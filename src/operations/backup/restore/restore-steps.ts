@@ -8,7 +8,7 @@ import type { BackupSettings } from '../../../spec/service/backup.ts'
 import type { OperationContext } from '../../context.ts'
 import { unique } from '../../mounts/path-facts.ts'
 import type { RestoredProject } from '../../volumes/archives/plan-restore.ts'
-import { type BackupIndex, describeGaps } from '../backup-catalog.ts'
+import { type BackupIndex, DUMP_GAP, describeGaps } from '../backup-catalog.ts'
 import type { BackupWorker } from '../open-worker.ts'
 import { listLoadable, nameScratchCopy } from '../scratch/scratch-copy.ts'
 import type { SaveRequest, StoredBackup } from '../worker-protocol.ts'
@@ -30,8 +30,9 @@ export type RestoreActions = {
   create(services: readonly string[]): Promise<void>
   deploy(services: readonly string[]): Promise<void>
   stop(services: readonly string[]): Promise<void>
-  /** `only` limits it to the replicas of these services, and of those that they need. */
-  start(running: readonly string[], only?: readonly string[]): Promise<void>
+  start(running: readonly string[]): Promise<void>
+  /** Starts only the replicas of `services` and of what those need, and waits until they are ready. */
+  startFor(services: readonly string[], running: readonly string[]): Promise<void>
   migrate(jobs: readonly string[]): Promise<void>
 }
 
@@ -56,7 +57,7 @@ export const runRestore = async (restore: Restore, actions: RestoreActions): Pro
   const look = async () => {
     const cluster = await actions.observe()
     const plan = planBackupRestore(index, service, settings, cluster)
-    return { cluster, plan, outage: planOutage(plan, service === undefined, settings, cluster) }
+    return { cluster, plan }
   }
   const { plan: first } = await look()
   // One whose files are replaced may be unable to start on its present ones.
@@ -65,13 +66,14 @@ export const runRestore = async (restore: Restore, actions: RestoreActions): Pro
   await prove(await look(), restore, actions)
 
   // That may have taken hours.
-  const { plan, outage: planned } = await look()
+  const { plan, cluster } = await look()
+  const planned = planOutage(plan, service === undefined, settings, cluster)
   const outage = { ...planned, running: unique([...planned.running, ...(index.stopped ?? [])]) }
   const progress: Progress = {}
   try {
     await actions.stop(outage.writers)
     await replaceData(plan, outage, restore, actions, progress)
-    await actions.start(outage.running, outage.migrations)
+    await actions.startFor(outage.migrations, outage.running)
     await actions.migrate(outage.migrations)
   } catch (error) {
     throw await recover(error, outage, progress, restore, actions)
@@ -146,7 +148,7 @@ const save = async (
   const stored = await worker('store', request).catch((cause: unknown) => {
     throw refusal('cannot save the present data', cause)
   })
-  const unsaved = stored.missing.filter(({ what }) => what === 'the dump' || paths.includes(what))
+  const unsaved = stored.missing.filter(({ what }) => what === DUMP_GAP || paths.includes(what))
   if (unsaved.length > 0) throw refusal(`cannot save ${describeGaps(unsaved)}`)
   return stored
 }
@@ -197,7 +199,7 @@ const replaceData = async (
     progress.isChanged = true
     await worker('replace', { paths: located, dumps: [] })
   }
-  await actions.start(outage.running, outage.databases)
+  await actions.startFor(outage.databases, outage.running)
   await actions.deploy(started)
   await saveMore({ dumps: started })
   if (dumps.length > 0) {

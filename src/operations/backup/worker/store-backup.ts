@@ -16,6 +16,7 @@ import {
   type BackupGap,
   type BackupIndex,
   type BackupPart,
+  DUMP_GAP,
   INDEX_FILE,
   toTags,
 } from '../backup-catalog.ts'
@@ -24,7 +25,7 @@ import type { SaveRequest, StoredBackup } from '../worker-protocol.ts'
 import type { WritablePath } from '../writable-paths.ts'
 import { listOwners, listSources } from './list-sources.ts'
 import { ELECTION_MS, readDump } from './service-commands.ts'
-import { tryAgain } from './try-again.ts'
+import { type Found, tryAgain } from './try-again.ts'
 import type { WorkerContext } from './worker-context.ts'
 
 /** `only` makes it the backup that undoes a restore of these services. */
@@ -34,8 +35,6 @@ type Store = (
   file: string,
   source: AsyncIterable<Uint8Array>,
 ) => Promise<{ file: string; snapshot: string; bytes: number }>
-
-type Found = Pick<BackupIndex, 'parts' | 'missing'>
 
 export const storeBackup = async (
   { series, only }: BackupRequest,
@@ -73,7 +72,7 @@ export const storeBackup = async (
       ],
       missing: [],
     })
-    const gap = { services: [service], what: 'the dump' }
+    const gap = { services: [service], what: DUMP_GAP }
     const patienceMs = specs[service]?.primary || specs[service]?.members ? ELECTION_MS : 0
     found.push(await tryAgain(dump, (reason) => [{ ...gap, reason }], context, patienceMs))
   }

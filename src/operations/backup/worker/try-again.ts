@@ -8,7 +8,7 @@ import type { WorkerContext } from './worker-context.ts'
 /** Long enough for the hosts to notice that one of them has died. */
 const RETRY_AFTER_MS = 15_000
 
-type Found = Pick<BackupIndex, 'parts' | 'missing'>
+export type Found = Pick<BackupIndex, 'parts' | 'missing'>
 
 /**
  * Tries at least twice, and for `patienceMs` after the first failure. Throws if there is nothing to

@@ -24,6 +24,7 @@ import {
   type ArchiveManifest,
   isArchivedLabel,
 } from './manifest.ts'
+import { PROJECT_LABEL } from './plan-restore.ts'
 import { type ExportRequest, requireOmissions } from './require-omissions.ts'
 import { archivedFolder, joinArchive } from './set-archive.ts'
 import { type Snapshot, type SnapshotSource, takeSnapshot } from './take-snapshot.ts'
@@ -93,7 +94,7 @@ const listDriverVolumes = async (cluster: VolumeCluster, project: string) => {
     .map(async ({ id }) => (await openHostAccess(cluster, id)).docker.listVolumes())
   return (await Promise.all(perHost))
     .flat()
-    .filter((each) => each.Labels['com.docker.compose.project'] === project && !isPlainVolume(each))
+    .filter((each) => each.Labels[PROJECT_LABEL] === project && !isPlainVolume(each))
 }
 
 /** `isWhole`: the project is meant, also its services that are down and have no volume. */
@@ -129,8 +130,7 @@ const inspectSets = async (
       volumes: [],
     }
     const { archived, others } = await inspectSet(source.access, set, all.architectures)
-    for (const { name, service = '' } of others)
-      omitVolume(await source.access.docker.inspectVolume(name), service)
+    for (const { found, service = '' } of others) omitVolume(found, service)
     if (archived.volumes.length === 0) continue
     source.volumes.push(...archived.volumes.map(({ name }) => name))
     sources.set(set.host, source)
@@ -141,20 +141,22 @@ const inspectSets = async (
   return { sets, omitted, unsaved, sources }
 }
 
+type DriverVolume = SetVolume & { found: DockerVolume }
+
 /** Adds what only the engine knows: the labels of each volume, and the `others`, which have a driver. */
 export const inspectSet = async (
   { docker, name: host }: HostAccess,
   set: VolumeSet,
   architectures: VolumeSets['architectures'],
-): Promise<{ archived: ArchivedSet; others: SetVolume[] }> => {
+): Promise<{ archived: ArchivedSet; others: DriverVolume[] }> => {
   const volumes: ArchivedVolume[] = []
-  const others: SetVolume[] = []
+  const others: DriverVolume[] = []
   for (const volume of set.volumes) {
     const found = await inspectVolumeIfExists(docker, volume.name)
     if (!found) throw goneError(volume.name, host)
     const labels = Object.entries(found.Labels).filter(([key]) => isArchivedLabel(key))
     if (isPlainVolume(found)) volumes.push({ ...volume, labels: Object.fromEntries(labels) })
-    else others.push(volume)
+    else others.push({ ...volume, found })
   }
   return { archived: { ...set, host, arch: architectures[set.host] ?? '', volumes }, others }
 }

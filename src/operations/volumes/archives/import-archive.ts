@@ -1,7 +1,6 @@
 // Unpacks an archive into incoming volumes. Only when all of it has arrived do the hosts take them over.
 
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
-import { findHost } from '../../../connect/nodes/find-host.ts'
 import { inspectVolumeIfExists } from '../../../drivers/docker/inspect.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { describeError } from '../../../lib/errors.ts'
@@ -13,7 +12,7 @@ import { checkProjectName } from '../../../spec/service/schema.ts'
 import { copyName } from '../../../spec/service/volume-copies.ts'
 import { listVolumes, shortVolumeName } from '../../../views/diagnosis/custody-notes.ts'
 import type { OperationContext, StreamingContext } from '../../context.ts'
-import { startHost } from '../../hosts/host-node.ts'
+import { findOrStartHost } from '../../hosts/host-node.ts'
 import type { Consent } from '../../streams/confirm.ts'
 import { followTransfer } from '../follow-transfer.ts'
 import { openVolumeCluster, type VolumeCluster } from '../host-access.ts'
@@ -62,7 +61,7 @@ export const importFrom = async (
   if ((await reader.peek(1).catch(fail)).length === 0) fail(damagedError('it is empty'))
   const manifest = await readManifest(reader).catch(fail)
   if (!manifest) assertNamesVolume(options)
-  if (!(await findHost(context))) await startHost(context)
+  await findOrStartHost(context)
   const cluster = await openVolumeCluster(context)
   const all = await listClusterVolumes(cluster)
   const targets = manifest

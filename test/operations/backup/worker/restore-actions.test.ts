@@ -142,7 +142,7 @@ describe('a restore', () => {
     const { actions, routes } = await open(t)
     routes['/v1/hosts'] = () => Promise.reject(new Error('the node is busy'))
     await actions.stop([])
-    await actions.start(['shop/web.1'], [])
+    await actions.startFor([], ['shop/web.1'])
   })
 
   const ALL = ['shop/web', 'shop/db', 'shop2/web', 'shop2/db']
@@ -160,7 +160,7 @@ describe('a restore', () => {
     const { actions, askedBy } = await open(t)
     await actions.stop(ALL)
     const running = [...ALL.map((key) => `${key}.1`), 'shop/report']
-    const start = (only: string[]) => askedBy(() => actions.start(running, only))
+    const start = (only: string[]) => askedBy(() => actions.startFor(only, running))
     assert.deepEqual(await start([]), [])
     assert.deepEqual(await start(['shop/migrate']), ['start shop/db.1'])
     assert.deepEqual(await start(['shop2/db']), ['start shop2/db.1'])
@@ -175,7 +175,7 @@ describe('a restore', () => {
       for (const each of replicas)
         Object.assign(each['status']!, { health: { status: 'unhealthy' } })
     }
-    await assert.rejects(actions.start(['shop/db.1'], ['shop/migrate']), /unhealthy/)
+    await assert.rejects(actions.startFor(['shop/migrate'], ['shop/db.1']), /unhealthy/)
     await actions.start(['shop/web.1'])
   })
 
