@@ -1,4 +1,5 @@
-// @test tier=slow needs=docker
+// @test tier=slow needs=docker alone
+// Its clients never wait for an answer. Beside two other labs the app gets too little processor time, and never catches up.
 
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
