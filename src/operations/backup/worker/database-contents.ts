@@ -3,12 +3,12 @@ import { CommandError } from '../../../lib/command-error.ts'
 import type { ServiceSpec } from '../../../spec/service/service-spec.ts'
 import { LIST_DATABASES } from '../databases/commands.ts'
 import { isDumped } from '../dumped-mounts.ts'
-import { findContainer } from './service-commands.ts'
+import { findContainer, NO_PROGRAM } from './service-commands.ts'
 import type { WorkerContext } from './worker-context.ts'
 
 const TIMEOUT_MS = 600_000
 /** The script has found no server, or the image has no shell. */
-const NO_DATABASE = [3, 126, 127]
+const NO_DATABASE = [3, ...NO_PROGRAM]
 /** Less than this may be logs and temporary files. */
 const NOTABLE_MB = 10
 /** Deleted rows and logs make a folder larger than its data. */

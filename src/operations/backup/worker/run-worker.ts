@@ -78,7 +78,7 @@ const runJob = async (file: string, context: StreamingContext): Promise<number> 
     context.err.line(await runScheduledBackup(settings, actions))
     return 0
   } catch (error) {
-    context.err.line(printable(describeError(error)))
+    context.err.line(printable(describeError(error).replace(/\s*\n\s*/g, ' ')))
     return 1
   }
 }

@@ -19,6 +19,7 @@ import type { WorkerContext } from './worker-context.ts'
 /** Several times what the recipes need to have a new primary. */
 export const ELECTION_MS = 120_000
 const FIRST_START_MS = 120_000
+export const NO_PROGRAM = [126, 127]
 const END_DUMP = embedScript('./end-dump.sh', import.meta.url)
 
 /** The primary, or else the first replica that is ready. */
@@ -82,7 +83,7 @@ export async function* readDump(service: string, context: WorkerContext): AsyncG
   if (isEmpty) throw new CommandError('failed', 'the dump command has printed nothing')
 }
 
-/** A database that has just started is not always ready to take a dump when its replica is. */
+/** A database that has just started may be healthy while only the server of its first start runs. */
 const awaitDatabase = async (service: string, context: WorkerContext) => {
   const polling = { timeoutMs: ELECTION_MS, intervalMs: 1_000, signal: context.signal }
   const found = await pollUntil(
@@ -92,21 +93,25 @@ const awaitDatabase = async (service: string, context: WorkerContext) => {
   const container = found ?? (await findContainer(service, context))
   const { docker, containerId } = container
   const { State, Config } = await docker.inspectContainer(containerId)
-  const ports = State.Health ? [] : tcpPorts(Object.keys(Config.ExposedPorts ?? {}))
+  const ports = tcpPorts(Object.keys(Config.ExposedPorts ?? {}))
   const timeoutMs = Math.min(
     FIRST_START_MS,
     Date.parse(State.StartedAt) + FIRST_START_MS - Date.now(),
   )
   const cmd = ['cat', '/proc/net/tcp', '/proc/net/tcp6']
-  const isOpen = async () => listensOn((await docker.exec(containerId, { cmd })).stdout, ports)
-  if (ports.length > 0) await pollUntil(isOpen, { ...polling, timeoutMs })
+  const isOpen = async (): Promise<boolean> => {
+    const { stdout, exitCode } = await docker.exec(containerId, { cmd })
+    return NO_PROGRAM.includes(exitCode) || listensOn(stdout, ports)
+  }
+  if (ports.length > 0 || context.settings.commands[service]?.type)
+    await pollUntil(isOpen, { ...polling, timeoutMs })
   return container
 }
 
-/** By the kernel's table of sockets. The server of an image's first start listens at most on loopback. */
+/** By the kernel's table of sockets. Without `ports`, any counts. The server of an image's first start listens at most on loopback. */
 export const listensOn = (table: string, ports: readonly number[]): boolean =>
-  [...table.matchAll(/^ *\d+: 0+:(\w{4}) \S+ 0A /gm)].some(([, port = '']) =>
-    ports.includes(Number.parseInt(port, 16)),
+  [...table.matchAll(/^ *\d+: 0+:(\w{4}) \S+ 0A /gm)].some(
+    ([, port = '']) => ports.length === 0 || ports.includes(Number.parseInt(port, 16)),
   )
 
 export const loadDump = async (part: BackupPart, context: WorkerContext): Promise<void> => {

@@ -102,6 +102,13 @@ describe('the worker as a job', () => {
     assert.match(log.at(-1) ?? '', /invalid/)
   })
 
+  test('gives a cause of several lines in that one line', async (t) => {
+    const { runJob, log, routes } = await open(t)
+    routes['/v1/hosts'] = () => Promise.reject(new Error('no socket\n\tIs it running?'))
+    assert.equal(await runJob(SETTINGS), 1)
+    assert.match(log.at(-1) ?? '', /no socket Is it running\?/)
+  })
+
   test('fails if what it has stored is not in the repository', async (t) => {
     const { runJob, log, view, place, services, calls } = await open(t)
     view['jobs'] = [{ project: 'shop', service: 'serfnode-backup', backup: { series: 'a' } }]

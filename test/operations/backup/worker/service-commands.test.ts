@@ -120,12 +120,15 @@ describe('loading a dump', () => {
     }
     const load = async (content = 'rows', changes = {}) =>
       loadDump(await shop.part(content, changes), shop.context)
-    /** The container exposes the port 5432. */
-    const started = (agoMs: number, state = {}): void => {
+    const started = (
+      agoMs: number,
+      state = {},
+      ExposedPorts: object = { '5432/tcp': {} },
+    ): void => {
       const { inspectContainer } = shop.h1.docker
       shop.h1.docker.inspectContainer = async (id) => {
         const found = await inspectContainer(id)
-        Object.assign(found.Config, { ExposedPorts: { '5432/tcp': {} } })
+        Object.assign(found.Config, { ExposedPorts })
         Object.assign(found.State, { StartedAt: new Date(clock.began - agoMs).toJSON() }, state)
         return found
       }
@@ -190,21 +193,34 @@ describe('loading a dump', () => {
     await assert.rejects(load(), { name: 'AbortError' })
   })
 
-  test('waits until a new server without a health check listens beyond loopback', async (t) => {
+  // The server that an image runs for its first start passes `pg_isready`.
+  test('waits until a new server listens beyond loopback, also if it is healthy', async (t) => {
     const { programs, clock, started, load, loaded } = await open(t)
-    started(0)
+    started(0, { Health: { Status: 'healthy' } })
     programs['cat'] = () => ({ stdout: clock.ms < 5_000 ? ON_LOOPBACK : LISTENING })
     await load()
     assert.deepEqual([clock.ms, loaded], [5_000, ['rows into shop-db-1']])
   })
 
-  test('does not wait for a server that is old, has a health check or exposes no port', async (t) => {
-    const { programs, clock, started, load, loaded } = await open(t)
+  test('waits for a PostgreSQL or MariaDB that exposes no port', async (t) => {
+    const { programs, clock, started, load, context } = await open(t)
+    const db = { ...context.settings.commands['db']!, type: 'postgres' }
+    Object.assign(context, { settings: { ...context.settings, commands: { db } } })
+    started(0, {}, {})
+    programs['cat'] = () => ({ stdout: clock.ms < 5_000 ? ON_LOOPBACK : LISTENING })
     await load()
+    assert.equal(clock.ms, 5_000)
+  })
+
+  test('does not wait for another program without a port, an old server, or an image without cat', async (t) => {
+    const { programs, clock, started, load, loaded } = await open(t)
     programs['cat'] = () => ({ stdout: ON_LOOPBACK })
+    started(0, {}, {})
+    await load()
     started(3_600_000)
     await load()
-    started(0, { Health: { Status: 'healthy' } })
+    started(0)
+    programs['cat'] = () => ({ exitCode: 127 })
     await load()
     assert.deepEqual([clock.ms, loaded.length], [0, 3])
   })
