@@ -52,6 +52,27 @@ describe('a restore', () => {
     )
   })
 
+  test('into a scratch copy gives a volume with a fixed name a new one, and replaces nothing', () => {
+    const [fixed, external] = [
+      { ...DATA, name: 'fixed' },
+      { ...UPLOADS, name: 'shared', labels: {} },
+    ]
+    const manifest = manifestOf(setOf(fixed), setOf(external))
+    const sets = plan({ as: 'copy', ownsAll: true }, [...manifest.sets], manifest)
+    assert.deepEqual(
+      sets.map(({ current, volumes: [volume] }) => [current, volume!.source, volume!.name]),
+      [
+        [undefined, 'fixed', 'copy_data'],
+        [undefined, 'shared', 'copy_shared'],
+      ],
+    )
+  })
+
+  test('of a list of services takes their sets, whatever the name', () => {
+    assert.deepEqual(names({ services: ['db', 'cache'] }), [[INNER.name, 'shop_data']])
+    assert.deepEqual(names({ services: [] }), [])
+  })
+
   test("replaces another project's volume only if the Compose file shares it", () => {
     const existing = [setOf(named('data', 'blog/db'))]
     assert.throws(() => plan({}, existing), /shop_data belongs to blog\/db/)
