@@ -104,9 +104,9 @@ export const SECTIONS: readonly FigureSection[] = [
   },
   {
     title: 'Off-site backups',
-    scenarios: ['backup'],
+    scenarios: ['backup', 'restore'],
     about:
-      'One host stores a volume of random bytes in MinIO, on a second host of the same machine.',
+      'One host stores its backups in MinIO, on a second host of the same machine: a volume of random bytes, or a single PostgreSQL with the tables of `pgbench`.',
   },
   {
     title: 'Replicated databases',

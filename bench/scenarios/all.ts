@@ -43,6 +43,7 @@ import { alerts, autoscaling } from './policies.ts'
 import { query } from './query.ts'
 import { reads } from './reads.ts'
 import { relay } from './relay.ts'
+import { restore } from './restore.ts'
 import { roleFailover } from './role-failover.ts'
 import { serf } from './serf.ts'
 import { services } from './services.ts'
@@ -103,6 +104,7 @@ export const SCENARIOS: readonly Scenario[] = [
   dataScattered,
   dataUnchanged,
   backup,
+  restore,
   postgres,
   mariadb,
   imageUpdate,
