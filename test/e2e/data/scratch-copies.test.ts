@@ -17,6 +17,8 @@ import { up } from '../../support/lab/shop.ts'
 const DUMP_OF = (database: string) => `pg_dump -U postgres --clean --if-exists ${database}`
 const LOAD = 'psql -U postgres -v ON_ERROR_STOP=1 -q postgres'
 
+const VOLUMES = '/var/lib/docker/volumes'
+
 describe('a shop with one PostgreSQL, and a blog that uses it too', { skip: noLab() }, () => {
   /** h1 has the projects, and h2 the bucket. */
   let lab: Lab
@@ -75,6 +77,7 @@ describe('a shop with one PostgreSQL, and a blog that uses it too', { skip: noLa
     await buildDatabases()
     lab = await openLab({ hosts: 2, images: [IMAGE, DATABASES, await buildBackupImage()] })
     h1 = lab.host('h1')
+    await h1.exec(['mount', '-t', 'tmpfs', '-o', 'size=3g', 'tmpfs', VOLUMES])
     s3 = await startS3Server(lab.host('h2'))
     await deploy()
     const blog = {
@@ -175,6 +178,32 @@ describe('a shop with one PostgreSQL, and a blog that uses it too', { skip: noLa
     )
     assert.equal(await readStarts(), starts)
     await assertNoCopy()
+  })
+
+  test('a copy gets no room that the shop needs, also if it grows far beyond its dump', async () => {
+    const disk = async (column: string) =>
+      Number(await h1.exec(['sh', '-c', `df -BM --output=${column} ${VOLUMES} | tr -dc 0-9`]))
+    // The reserve is a tenth of the disk.
+    const leaveFree = async (megabytes: number) =>
+      follow(
+        `rm -f ${VOLUMES}/filler; fallocate -l $(($(df -BM --output=avail ${VOLUMES} | tr -dc 0-9) - ${megabytes}))M ${VOLUMES}/filler`,
+      )
+    const grows = 'while head -c 10M /dev/zero >>"$$PGDATA/more"; do sleep 0.2; done; exit 5'
+    await deploy({ dump: DUMP_OF('postgres'), restore: grows })
+
+    await leaveFree(400)
+    await assert.rejects(
+      follow('serfnode backup now'),
+      /is stored, but not rehearsed: the scratch copy needs about 2\S+ ?MB and a reserve: h1 has/,
+    )
+    await leaveFree(700)
+    await assert.rejects(follow('serfnode backup now'), /not rehearsed: .* has used up the room/)
+    await assertNoCopy()
+    assert.ok((await disk('avail')) > 650)
+    await sql('insert into orders values (3)')
+
+    await follow(`rm ${VOLUMES}/filler`)
+    await deploy()
   })
 
   test('a lock of another program refuses a restore before it stops anything', async () => {

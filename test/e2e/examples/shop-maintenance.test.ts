@@ -8,6 +8,7 @@ import { after, before, describe, test } from 'node:test'
 import { shellQuote } from '../../../src/lib/strings.ts'
 import { snippet } from '../../support/docs.ts'
 import { untilEqual } from '../../support/eventually.ts'
+import type { LabHost } from '../../support/lab/host.ts'
 import { PACKAGE_FILE } from '../../support/lab/laptop.ts'
 import { type LabReboots, REBOOT_FLAGS, serveReboots } from '../../support/lab/reboots.ts'
 import { noLab } from '../../support/lab/requirements.ts'
@@ -20,6 +21,9 @@ import { DOMAIN, openRentedServers, type RentedServers } from '../../support/sho
 
 const CURL = `curl -fsS --connect-timeout 5 https://${DOMAIN}`
 
+const listImages = async (server: LabHost): Promise<string[]> =>
+  (await server.docker('images', '--format', '{{.Repository}}:{{.Tag}}')).split('\n').sort()
+
 describe('the shop on three servers, with backups in a bucket', { skip: noLab() }, () => {
   let rented: RentedServers
   let reboots: LabReboots
@@ -27,6 +31,8 @@ describe('the shop on three servers, with backups in a bucket', { skip: noLab() 
   let customer: Customer
   let picture: string
   let backupBeganAt: number
+  /** What a new server has in place of a registry and of Debian's archive. */
+  let firstImages: string[]
 
   const shell = (line: string, expectedCode = 0) => rented.laptop.shell(line, expectedCode)
   const assertUnnoticed = async (step: string) => {
@@ -40,6 +46,7 @@ describe('the shop on three servers, with backups in a bucket', { skip: noLab() 
 
   before(async () => {
     rented = await openRentedServers({ images: [await buildBackupImage()] })
+    firstImages = await listImages(rented.servers[0]!)
     reboots = serveReboots(rented.lab, rented.boot)
     const { host } = rented.laptop
     s3 = await startS3Server({ ...host, address: publicAddress(host) })
@@ -117,12 +124,17 @@ describe('the shop on three servers, with backups in a bucket', { skip: noLab() 
     )
   })
 
-  test('after the loss of all servers, the commands of the guide bring the shop back on empty ones', async () => {
+  test('after the loss of all servers, the commands of the guide bring the shop back on new ones', async () => {
     const orders = (await customer.readStored()).map(({ item }) => item)
     await shell('serfnode backup now')
     await Promise.all(rented.servers.map(wipeHost))
-    for (const server of rented.servers)
-      await server.exec(['sh', '-ec', 'docker network prune -f; rm -rf /srv/serfnode'])
+    for (const server of rented.servers) {
+      for (const image of await listImages(server))
+        if (!firstImages.includes(image) && !image.includes('<none>'))
+          await server.docker('rmi', image)
+      await server.exec(['sh', '-ec', 'docker system prune -f; rm -rf /srv/serfnode'])
+      assert.deepEqual(await listImages(server), firstImages)
+    }
     const guide = snippet('data/backups.md', 'Restore after losing all hosts', 'sh')
     await rented.follow(
       `serfnode context rm shop\n${guide.replaceAll('203.0.113.2', '203.0.113.1')}`,
