@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process'
-import { cpSync, existsSync, rmSync, symlinkSync } from 'node:fs'
-import { join } from 'node:path'
+import { cpSync, existsSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
 import { SetupError } from '../setup/errors.ts'
 
 /** The working tree in `folder`, or one of its commits, by its full hash. */
@@ -46,4 +46,8 @@ export const copyCheckout = ({ folder, commit }: Checkout, copy: string): void =
     rmSync(archive)
   }
   symlinkSync(join(folder, 'node_modules'), join(copy, 'node_modules'))
+  // Some tests read the files of released commits. The copy borrows the objects, and cannot change them.
+  const objects = resolve(folder, run(folder, 'git', 'rev-parse', '--git-path', 'objects').trim())
+  run(copy, 'git', 'init')
+  writeFileSync(join(copy, '.git/objects/info/alternates'), `${objects}\n`)
 }
