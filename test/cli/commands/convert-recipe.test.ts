@@ -250,6 +250,12 @@ describe('serfnode init --recipe, in a folder that 1.18.0 wrote', () => {
     const refusals: [string, string, RegExp][] = [
       ['  db:\n', '  main:\n', /no service db is built/],
       ['build: .', 'build: { dockerfile: Mine }', /no service db is built/],
+      ['build: .', 'build: { dockerfile_inline: FROM debian }', /no service db is built/],
+      [
+        'services:\n',
+        'x-own: &own { build: . }\nservices: { db: *own }\nx-old:\n',
+        /db is an alias/,
+      ],
       ['services:\n', 'services:\n  job: { build: . }\n', /your service job is built/],
       ['  db:\n', '  db: &db\n', /anchor &db/],
       ['init: true', 'init: [', /line \d+ cannot be read/],
@@ -274,7 +280,10 @@ describe('serfnode init --recipe, in a folder that 1.18.0 wrote', () => {
     assert.deepEqual(await advise(), ['serfnode init --recipe postgres'])
     await mkdir(join(dir, 'infra'))
     await rename(join(dir, name), join(dir, 'infra/my db'))
-    await writeFile(join(dir, 'compose.yaml'), 'include: [infra/my db/compose.yaml]\n')
+    await writeFile(
+      join(dir, 'compose.yaml'),
+      'include: [infra/my db/compose.yaml]\nservices: { web: { build: . }, cache: { image: redis } }\n',
+    )
     assert.deepEqual(await advise(), ["serfnode init --recipe postgres 'infra/my db'"])
     await convert('infra/my db')
     assert.deepEqual(await advise(), [])

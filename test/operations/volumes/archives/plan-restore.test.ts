@@ -34,6 +34,14 @@ describe('a restore', () => {
     assert.throws(() => plan({}, existing, manifestOf(setOf(INNER, anonymous('e')))), /two volumes/)
   })
 
+  test("replaces no other service's anonymous volume, and its own by name first", () => {
+    const ofCache = { ...anonymous('b'), service: 'shop/cache' }
+    assert.deepEqual(names({ name: 'db' }, [setOf(ofCache)]), [[INNER.name, 'shop_data']])
+    assert.deepEqual(names({ name: 'db' }, [setOf(anonymous('d'), INNER)]), [
+      [INNER.name, 'shop_data'],
+    ])
+  })
+
   test('hands over together what is one set today', () => {
     assert.deepEqual(names({}, [setOf(DATA, UPLOADS)]), [[INNER.name, 'shop_data', 'shop_uploads']])
   })
@@ -82,6 +90,8 @@ describe('a restore', () => {
       volumes: { data: { name: 'shop_data' } },
     }
     assert.equal(plan({ project }, existing).length, 2)
+    const withOther = { ...project, volumes: { data: { name: 'shop_other' } } }
+    assert.throws(() => plan({ project: withOther }, existing), /belongs to blog\/db/)
   })
 
   test('goes by the constraints of the file, or without a named host by those of the archive', () => {
