@@ -95,7 +95,7 @@ export const restore: Scenario = {
           docker run -d --init --stop-signal TERM --name plain-web ${DATABASES} sleep infinity`)
 
         const figures: Figure[] = []
-        for (const scale of [1, context.amount(20, 2)]) {
+        for (const scale of [1, context.amount(10, 2)]) {
           await time(
             `for db in shop-db-1 plain-db; do docker exec $db pgbench -U postgres -qis ${scale} postgres; done`,
           )
