@@ -38,7 +38,7 @@ import { type ClusterView, lacksRecords } from '../../scheduler/view.ts'
 import type { IngressSettings } from '../../spec/ingress/settings.ts'
 import { INGRESS_NETWORK, PROXY_SERVICE } from '../../spec/ingress/system-project.ts'
 import { listDroppedDrains } from './dropped-drains.ts'
-import { toHairpinTopology } from './hairpin-topology.ts'
+import { listClusterAddresses, toHairpinTopology } from './hairpin-topology.ts'
 import type { HostNames } from './host-names.ts'
 import type { PortSupervisor } from './host-ports.ts'
 import { createHostPorts } from './host-ports.ts'
@@ -99,6 +99,7 @@ export const createHostNetwork = (options: HostNetworkOptions) => {
   let links: LinkAddresses | undefined
   let ingressAddresses: AddressesByKey = {}
   let hairpins: ReturnType<typeof planHairpins> = { proxy: [] }
+  let hostAddresses: readonly string[] = []
   let problems: readonly string[] = []
   let unroutedPeers = options.savedFacts?.unroutedPeers ?? []
   let tunnelConfig: TunnelConfig | undefined
@@ -122,6 +123,7 @@ export const createHostNetwork = (options: HostNetworkOptions) => {
     links = context.links
     ingressAddresses = context.exports[INGRESS_NETWORK] ?? {}
     hairpins = planHairpins(topology, context)
+    hostAddresses = listClusterAddresses(view, memberAddresses, options.ingressSettings)
     // A router that outlived the previous node keeps its configuration until this one knows as much.
     if (!observed || lacksRecords(view)) return
     const { applied } = router.status()
@@ -129,7 +131,8 @@ export const createHostNetwork = (options: HostNetworkOptions) => {
       findAnsweringTransits(view, id, applied),
     )
     lastView = view
-    planned = planRouter(topology, context)
+    const hasPortTable = portSupervisor.tableProblem() === undefined
+    planned = planRouter(topology, { ...context, hasPortTable })
     const drains = listDroppedDrains(view, topology)
     router.apply({ ...planned, drains, ...(tunnelConfig && { tunnel: tunnelConfig }) })
     const awaited = findAwaitedRouters(view, drains)
@@ -222,6 +225,7 @@ export const createHostNetwork = (options: HostNetworkOptions) => {
     /** By service key: where this host's proxy reaches the services with a route. */
     addresses: (): AddressesByKey => ingressAddresses,
     hairpins: () => hairpins.proxy,
+    hostAddresses: () => hostAddresses,
     /** Whether the router has these addresses, and the host's ports lead to the proxy. */
     isApplied: (): boolean => {
       const applied = new Set(

@@ -1,6 +1,9 @@
 // Connects the published ports of this host to the scheduler.
+
 import { isDeepStrictEqual } from 'node:util'
 import { serviceKeyOf } from '../../lib/replica-key.ts'
+import type { NetworkRouter } from '../../network/ports/port-route.ts'
+import { findAttachment } from '../../network/topology/services.ts'
 import type { Topology } from '../../network/topology/topology.ts'
 import type { PortsInput } from '../../runtime/ports/desired-ports.ts'
 import type { ServicePorts } from '../../runtime/ports/port-status.ts'
@@ -42,6 +45,7 @@ export const createHostPorts = ({ supervisor, awaitsRouter, onChange }: HostPort
       supervisor.update({
         ...input,
         isFirstElsewhere: (serviceKey) => isFirstElsewhere(serviceKey, view),
+        networksOf: (serviceKey) => listRouters(serviceKey, topology),
         readyElsewhere: (serviceKey) => countReadyElsewhere(serviceKey, topology),
       })
       const next = toPortFacts(supervisor.statuses())
@@ -54,7 +58,7 @@ export const createHostPorts = ({ supervisor, awaitsRouter, onChange }: HostPort
       const reason = supervisor.tableProblem()
       if (reason === undefined) return []
       return [
-        `clients' addresses are hidden from services without data at their published ports: ${reason}; they need Docker as root, and a kernel with nftables`,
+        `clients' addresses are hidden at published ports, and may look private: ${reason}; they need Docker as root, and a kernel with nftables`,
       ]
     },
   }
@@ -77,3 +81,10 @@ const countReadyElsewhere = (serviceKey: string, { services }: Topology): number
     .flatMap(({ endpoints }) => endpoints)
     .filter(({ location, state, oneOff }) => location !== 'local' && state === 'ready' && !oneOff)
     .length
+
+const listRouters = (serviceKey: string, { services, networks }: Topology): NetworkRouter[] => {
+  const service = services.find((each) => serviceKeyOf(each) === serviceKey)
+  return networks
+    .filter(({ name, isInternal }) => service && !isInternal && findAttachment(service, name))
+    .map(({ subnet, router }) => ({ subnet, router: router.ipv4 }))
+}

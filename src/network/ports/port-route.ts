@@ -13,7 +13,7 @@ export type PortRoute = {
 
 /** Sends the calls of containers to the router of their network, at the port `via` of the first rule that matches. IPv4. */
 export type HairpinRoutes = {
-  networks: readonly { subnet: string; router: string }[]
+  networks: readonly NetworkRouter[]
   rules: readonly {
     /** Absent: all containers. */
     clients?: readonly string[]
@@ -21,4 +21,19 @@ export type HairpinRoutes = {
     called?: string
     ports: readonly { target: number; via: number }[]
   }[]
+}
+
+/** The container to which Docker has given these ports of the host: a forwarder, or a replica. */
+export type PortHolder = {
+  address: string
+  ports: readonly { protocol: string; published: number; target: number }[]
+}
+
+export type NetworkRouter = { subnet: string; router: string }
+
+export type PortTable = {
+  routes: readonly PortRoute[]
+  holders: readonly PortHolder[]
+  /** Those of the replicas that may get outsiders from the router. See outsiders.ts. */
+  networks: readonly NetworkRouter[]
 }

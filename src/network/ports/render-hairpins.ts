@@ -1,17 +1,15 @@
 // The host's part of ../topology/hairpins.ts.
-import { normalizeIp } from '../../lib/ip.ts'
-import type { PortRoute } from './port-route.ts'
 
-const toSet = (elements: readonly (string | number)[]): string => `{ ${elements.join(', ')} }`
+import { normalizeIp } from '../../lib/ip.ts'
+import { toRouterMap, toSet } from './nft-syntax.ts'
+import type { PortRoute } from './port-route.ts'
 
 /** The rules by chain. `guard` keeps everybody from calling the router's ports directly, as any kind of caller. */
 export const renderHairpins = (routes: readonly PortRoute[]) => {
   const { ports: published = [], hairpins } = routes.find((route) => route.hairpins) ?? {}
   if (!hairpins) return undefined
   const { networks, rules } = hairpins
-  const routers = toSet(
-    networks.map(({ subnet, router }) => `${normalizeIp(subnet)} : ${normalizeIp(router)}`),
-  )
+  const routers = toRouterMap(networks)
   const toRouter = [
     `ip daddr ${toSet(networks.map(({ router }) => normalizeIp(router)))}`,
     `tcp dport ${toSet(rules.flatMap(({ ports }) => ports.map(({ via }) => via)))}`,

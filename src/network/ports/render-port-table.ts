@@ -5,9 +5,12 @@
 // first SYN is tracked for only a second, so the client's repeated SYN passes the NAT chains again.
 // It is recognized by its sequence number, and goes to the next replica. If there is none, or that
 // one is silent too, it goes to the forwarder.
+
 import { type IpFamily, ipFamily, normalizeIp } from '../../lib/ip.ts'
-import type { PortRoute } from './port-route.ts'
+import { block } from './nft-syntax.ts'
+import type { PortRoute, PortTable } from './port-route.ts'
 import { renderHairpins } from './render-hairpins.ts'
+import { renderOutsiders } from './render-outsiders.ts'
 
 const FAMILIES = [4, 6] as const
 const IP = { 4: 'ip', 6: 'ip6' } as const
@@ -26,8 +29,11 @@ const DOCKER_BRIDGES = ['docker*', ...HEX.flatMap((a) => HEX.map((b) => `br-${a}
  * The content of the table, or '' if none is needed. `bridges` are those of Docker's bridges that
  * have a name of the user's choice.
  */
-export const renderPortTable = (all: readonly PortRoute[], bridges: readonly string[]): string => {
-  if (all.length === 0) return ''
+export const renderPortTable = (table: PortTable, bridges: readonly string[]): string =>
+  [...renderRoutes(table.routes, bridges), ...renderOutsiders(table)].join('\n')
+
+const renderRoutes = (all: readonly PortRoute[], bridges: readonly string[]): string[] => {
+  if (all.length === 0) return []
   const routes = all.filter(({ backends }) => backends.length > 0)
   const mostBackends = Math.max(0, ...routes.map(({ backends }) => backends.length))
   const synSets = ['retried', ...Array.from({ length: mostBackends }, (_, i) => `tried${i}`)]
@@ -60,11 +66,8 @@ export const renderPortTable = (all: readonly PortRoute[], bridges: readonly str
     ]),
     ...hideFailures(),
     ...(hairpins ? hairpinChains(hairpins) : []),
-  ].join('\n')
+  ]
 }
-
-const block = (head: string, lines: readonly string[]): string =>
-  [`${head} {`, ...lines.map((line) => `  ${line};`), '}'].join('\n')
 
 const hairpinChains = ({ masquerade, guard }: { masquerade: string; guard: string }): string[] => [
   block('chain hairpin_source', ['type nat hook postrouting priority srcnat - 1', masquerade]),

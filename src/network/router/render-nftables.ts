@@ -1,4 +1,5 @@
 import { contains } from '../../lib/ip.ts'
+import { OUTSIDER_TAG, ROUTER_STAND_IN } from '../ports/outsiders.ts'
 import { COUNTER_RULES, COUNTER_SETS } from './connection-counts.ts'
 import { chain, ip, ruleForEachFamily } from './nft-syntax.ts'
 import { renderBalancing } from './render-balancing.ts'
@@ -20,6 +21,7 @@ export const renderNftables = (layout: RouterLayout): string[] => [
   ...[
     ...COUNTER_SETS,
     ...renderIsolation(layout),
+    ...renderOutsiderReturn(layout),
     ...renderBalancing(layout),
     ...renderInput(layout),
     ...renderSourceNat(layout, renderHairpins(layout).snat),
@@ -60,6 +62,17 @@ const renderIsolation = ({ uplink, subnets }: RouterLayout): string[] => [
   ]),
 ]
 
+/** The host has sent the answer to a stand-in here. Conntrack must see it as the replica wrote it. */
+const renderOutsiderReturn = ({ subnets }: RouterLayout): string[] =>
+  chain('outsider_return', [
+    'type filter hook prerouting priority raw + 1',
+    ...ruleForEachFamily(
+      subnets.flatMap(({ interfaceAt }) => interfaceAt ?? []),
+      (_, set) =>
+        `ip dscp ${OUTSIDER_TAG} ip daddr ${set} ip daddr set ${ROUTER_STAND_IN} ip dscp set 0`,
+    ),
+  ])
+
 /** What arrives here for a virtual address has found no backend. */
 const renderInput = ({ uplink, subnets, virtual }: RouterLayout): string[] => [
   ...chain('refuse', ['meta l4proto tcp reject with tcp reset', 'reject']),
@@ -84,7 +97,7 @@ const renderInput = ({ uplink, subnets, virtual }: RouterLayout): string[] => [
 ]
 
 const renderSourceNat = (
-  { uplink, subnets, masqueraded }: RouterLayout,
+  { uplink, subnets, masqueraded, outsiderBackends }: RouterLayout,
   hairpinRules: readonly string[],
 ): string[] => [
   ...chain(
@@ -95,6 +108,10 @@ const renderSourceNat = (
     'type nat hook postrouting priority srcnat',
     `oifname ${TUNNEL} goto to_tunnel`,
     ...hairpinRules,
+    ...ruleForEachFamily(
+      outsiderBackends,
+      (_, set) => `ip dscp ${OUTSIDER_TAG} ip daddr ${set} snat ip to ${ROUTER_STAND_IN}`,
+    ),
     // A local backend would answer the client directly, from an address that the client did not call.
     ...[uplink, ...subnets]
       .filter(isAttached)

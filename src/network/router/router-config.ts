@@ -97,6 +97,8 @@ export type RouterConfig = {
    * such a host would send its replies to where the client's address used to be.
    */
   masqueraded?: readonly string[]
+  /** The local containers to which a tagged outsider comes from a stand-in. See ../ports/outsiders.ts. */
+  outsiderBackends?: readonly string[]
   /** The ids of the drains that are confirmed once this is in effect. The router does not get them. */
   drains?: readonly string[]
   /** Absent on a host without peers. */

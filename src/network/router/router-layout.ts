@@ -43,6 +43,7 @@ export type RouterLayout = {
   /** `peer` is the public key of the host that has the address. */
   remote: { address: string; subnet: Subnet; peer: string }[]
   masqueraded: string[]
+  outsiderBackends: string[]
   hairpins?: RouterHairpins | undefined
 }
 
@@ -75,6 +76,7 @@ export const toRouterLayout = (config: RouterConfig, uplink: RouterUplink): Rout
     virtual: uniqueByAddress(virtual),
     remote: uniqueByAddress(remote),
     masqueraded: validAddresses(config.masqueraded ?? []),
+    outsiderBackends: validAddresses(config.outsiderBackends ?? []),
     hairpins: config.hairpins && areValid(config.hairpins) ? config.hairpins : undefined,
   }
 }

@@ -1,7 +1,7 @@
 // What this host has to do for the published ports of each service on cluster networks. Pure.
 
 import { toServiceKey } from '../../lib/replica-key.ts'
-import type { HairpinRoutes } from '../../network/ports/port-route.ts'
+import type { HairpinRoutes, NetworkRouter } from '../../network/ports/port-route.ts'
 import { clusterPorts } from '../../spec/service/host-ports.ts'
 import type { PublishedPort } from '../../spec/service/networking.ts'
 import type { HostAssignments, ServiceAssignment } from '../replicas/assignments.ts'
@@ -19,6 +19,7 @@ export type PortsInput = {
   /** The number of ready replicas on other hosts. */
   readyElsewhere(serviceKey: string): number
   hairpinsOf?(serviceKey: string): HairpinRoutes | undefined
+  networksOf?(serviceKey: string): readonly NetworkRouter[]
 }
 
 export type DesiredPorts = {
@@ -37,6 +38,9 @@ export type DesiredPorts = {
   owner: 'forwarders' | 'replica' | 'forwarders-first' | 'undecided'
   /** The ports that replica 1 has here. */
   ownPorts: readonly BoundPort[]
+  ownAddress?: string
+  /** Those on which its replicas may get outsiders from the router. */
+  networks?: readonly NetworkRouter[]
   /** For each local replica that gets new connections. */
   backends: readonly (readonly LocalBackend[])[]
   hasAlternative: boolean
@@ -65,7 +69,8 @@ export const toDesiredPorts = (input: PortsInput): DesiredPorts[] =>
         ports,
         link: input.linkOf(service),
         owner,
-        ownPorts: owner === 'replica' ? findOwnPorts(replicas) : [],
+        ...(owner === 'replica' ? findOwnPorts(replicas) : { ownPorts: [] }),
+        ...(input.networksOf && { networks: input.networksOf(service) }),
         backends,
         hasAlternative: backends.length + readyElsewhere > 1,
         ...(hairpins && { hairpins }),

@@ -24,11 +24,7 @@ export const findLocalBackends = (
 
 const toBackends = ({ container, spec }: LocalReplica): LocalBackend[] => {
   if (!container) return []
-  const internal = spec.networking?.attachments.filter(({ network }) => network.internal) ?? []
-  const endpoint = findGatewayEndpoint(
-    container,
-    internal.map(({ network }) => network.name),
-  )
+  const endpoint = findGatewayEndpoint(container, spec)
   const bound = listBoundPorts(container)
   return [endpoint?.IPAddress, endpoint?.GlobalIPv6Address].flatMap((address) => {
     if (!address) return []
@@ -40,10 +36,13 @@ const toBackends = ({ container, spec }: LocalReplica): LocalBackend[] => {
 /** Docker publishes ports on the network that has the container's default route. */
 const findGatewayEndpoint = (
   { NetworkSettings }: ContainerInspect,
-  internal: readonly string[],
+  { networking }: Replica['spec'],
 ): EndpointSettings | undefined =>
   Object.entries(NetworkSettings.Networks)
-    .filter(([name]) => !internal.includes(name))
+    .filter(
+      ([name]) =>
+        !networking?.attachments.some(({ network }) => network.internal && network.name === name),
+    )
     .sort(
       ([nameA, a], [nameB, b]) =>
         (b.GwPriority ?? 0) - (a.GwPriority ?? 0) ||
@@ -54,9 +53,14 @@ const findGatewayEndpoint = (
 const isDualStack = ({ IPAddress, GlobalIPv6Address }: EndpointSettings): boolean =>
   Boolean(IPAddress && GlobalIPv6Address)
 
-export const findOwnPorts = (replicas: readonly LocalReplica[]): BoundPort[] => {
+/** The ports of the host that replica 1 has itself, and its address to which they lead. */
+export const findOwnPorts = (
+  replicas: readonly LocalReplica[],
+): { ownPorts: BoundPort[]; ownAddress?: string } => {
   const first = replicas.find(({ number, intent }) => number === 1 && intent === 'run')
-  return first?.container?.State.Running ? listBoundPorts(first.container) : []
+  if (!first?.container?.State.Running) return { ownPorts: [] }
+  const ownAddress = findGatewayEndpoint(first.container, first.spec)?.IPAddress
+  return { ownPorts: listBoundPorts(first.container), ...(ownAddress && { ownAddress }) }
 }
 
 const listBoundPorts = ({ NetworkSettings }: ContainerInspect): BoundPort[] =>

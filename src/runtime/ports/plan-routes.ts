@@ -1,11 +1,41 @@
-// Decides which ports the host's table sends straight to local replicas. Pure.
+// Decides what the host's table does: which ports it sends straight to local replicas, and where it looks for outsiders. Pure.
+
 import { ipFamily } from '../../lib/ip.ts'
 import { isLoopback } from '../../lib/net.ts'
-import type { PortRoute } from '../../network/ports/port-route.ts'
+import type { PortRoute, PortTable } from '../../network/ports/port-route.ts'
 import { isWildcard } from '../../spec/service/host-ports.ts'
 import type { DesiredPorts } from './desired-ports.ts'
 import type { ObservedForwarder } from './forwarder-container.ts'
+import type { BoundPort } from './taken-ports.ts'
 import { boundPorts } from './taken-ports.ts'
+
+export const planTable = (
+  desired: readonly DesiredPorts[],
+  forwarders: readonly ObservedForwarder[],
+): PortTable => {
+  const held = [
+    ...forwarders.map(({ container }) => ({
+      address: Object.values(container.NetworkSettings?.Networks ?? {})[0]?.IPAddress,
+      bound: boundPorts(container),
+    })),
+    ...desired.map(({ ownAddress, ownPorts }) => ({ address: ownAddress, bound: ownPorts })),
+  ]
+  return {
+    routes: planRoutes(desired, forwarders),
+    holders: held.flatMap(toHolder).sort((a, b) => (a.address < b.address ? -1 : 1)),
+    networks: desired.flatMap(({ ports, networks = [] }) =>
+      ports.every(({ address }) => isLoopback(address)) ? [] : networks,
+    ),
+  }
+}
+
+const toHolder = (held: { address: string | undefined; bound: readonly BoundPort[] }) => {
+  const ports = held.bound
+    .filter(({ address }) => !isLoopback(address))
+    .map(({ protocol, port, target }) => ({ protocol, published: port, target }))
+    .sort((a, b) => a.published - b.published || (a.protocol < b.protocol ? -1 : 1))
+  return held.address && ports.length > 0 ? { address: held.address, ports } : []
+}
 
 /** Only what Docker has given to a forwarder is routed, so the table takes no port from anyone else. */
 export const planRoutes = (

@@ -23,7 +23,7 @@ import {
 } from './forwarder-container.ts'
 import { createForwarderOpener } from './forwarder-opener.ts'
 import { type ForwarderPlan, heldPorts, planForwarders } from './plan-forwarders.ts'
-import { planRoutes } from './plan-routes.ts'
+import { planTable } from './plan-routes.ts'
 import { type ForwarderState, type ServicePorts, toServicePorts } from './port-status.ts'
 import { isNetworkOlder } from './table-helper.ts'
 import { createTableKeeper, type TableKeeperOptions } from './table-keeper.ts'
@@ -115,7 +115,7 @@ export const supervisePorts = (options: SupervisePortsOptions) => {
     const isBlocked = openMissing(plan, containers)
 
     const mayHaveTable = hadEarlierNode || plan.kept.length + plan.obsolete.length > 0
-    await table.sync(planRoutes(services, plan.kept), mayHaveTable)
+    await table.sync(planTable(services, plan.kept), mayHaveTable)
     await Promise.all([
       plan.kept.length + plan.missing.length === 0 && table.close(),
       ...plan.obsolete.map(({ container }) =>
@@ -143,8 +143,9 @@ export const supervisePorts = (options: SupervisePortsOptions) => {
     for (let failures = 0; !signal.aborted; ) {
       let nextAt = Number.POSITIVE_INFINITY
       try {
-        const hasLeftovers = hasForwarders !== false || Number.isFinite(table.retryAt())
-        if (desired && (hasLeftovers || desired.some(needsForwarders))) nextAt = await pass(desired)
+        const hasLeftovers =
+          hasForwarders !== false || table.isWanted() || Number.isFinite(table.retryAt())
+        if (desired && (hasLeftovers || desired.length > 0)) nextAt = await pass(desired)
         failures = 0
       } catch (error) {
         if (failures === 0 && !signal.aborted)
@@ -218,6 +219,3 @@ export const supervisePorts = (options: SupervisePortsOptions) => {
     },
   }
 }
-
-const needsForwarders = ({ owner }: DesiredPorts): boolean =>
-  owner === 'forwarders' || owner === 'forwarders-first'

@@ -1,17 +1,21 @@
 // Keeps the host's port table equal to the planned routes, and knows which replicas it still serves.
+
 import { isDeepStrictEqual } from 'node:util'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { describeError } from '../../lib/errors.ts'
 import { backoffMs, monotonicNow } from '../../lib/time.ts'
-import type { PortRoute } from '../../network/ports/port-route.ts'
+import type { PortTable } from '../../network/ports/port-route.ts'
 import { createTableHelper, findTableObstacle, type TableHelperDocker } from './table-helper.ts'
 
 export type TableKeeperOptions = {
   docker: TableHelperDocker & Pick<Docker, 'version' | 'info' | 'listNetworks'>
   image: string
-  renderTable(routes: readonly PortRoute[], bridges: readonly string[]): string
+  renderTable(table: PortTable, bridges: readonly string[]): string
 }
+
+const EMPTY_TABLE: PortTable = { routes: [], holders: [], networks: [] }
+const isEmptyTable = (table: PortTable): boolean => isDeepStrictEqual(table, EMPTY_TABLE)
 
 const RETRY = { firstMs: 1_000, maxMs: 600_000 }
 /** Longer than any replica drains. */
@@ -20,10 +24,10 @@ const RETIRED_MS = 600_000
 export const createTableKeeper = ({ docker, image, renderTable }: TableKeeperOptions) => {
   const helper = createTableHelper(docker, image)
   /** Undefined while it is unknown what an earlier node has left. */
-  let applied: readonly PortRoute[] | undefined
+  let applied: PortTable | undefined
   /** The engine has not told whether the last change took effect. */
   let isUncertain = false
-  let wanted: readonly PortRoute[] = []
+  let wanted = EMPTY_TABLE
   let failure: { reason: string; count: number; retryAt: number } | undefined
   let engine: { obstacle: string | undefined } | undefined
   /** When an address last left the table. */
@@ -39,24 +43,24 @@ export const createTableKeeper = ({ docker, image, renderTable }: TableKeeperOpt
       ({ Options }) => Options?.['com.docker.network.bridge.name'] ?? [],
     )
 
-  const apply = async (routes: readonly PortRoute[]): Promise<void> => {
+  const apply = async (table: PortTable): Promise<void> => {
     if (await readObstacle()) return
-    await helper.set(renderTable(routes, await listBridges()))
-    const remaining = backendsOf(routes)
+    await helper.set(renderTable(table, await listBridges()))
+    const remaining = backendsOf(table)
     if (!applied || backendsOf(applied).some((address) => !remaining.includes(address)))
       retiredAt = monotonicNow()
-    applied = routes
+    applied = table
   }
 
   return {
     /** `mayExist`: an earlier node may have left a table. Never rejects. */
-    sync: async (routes: readonly PortRoute[], mayExist: boolean): Promise<void> => {
-      if (!mayExist) applied ??= []
+    sync: async (table: PortTable, mayExist: boolean): Promise<void> => {
+      if (!mayExist) applied ??= EMPTY_TABLE
       const isWaiting = failure && monotonicNow() < failure.retryAt
-      if (isWaiting && isDeepStrictEqual(routes, wanted)) return
-      wanted = routes
+      if (isWaiting && isDeepStrictEqual(table, wanted)) return
+      wanted = table
       try {
-        if (isUncertain || !isDeepStrictEqual(routes, applied)) await apply(routes)
+        if (isUncertain || !isDeepStrictEqual(table, applied)) await apply(table)
         isUncertain = false
         failure = undefined
       } catch (error) {
@@ -78,10 +82,12 @@ export const createTableKeeper = ({ docker, image, renderTable }: TableKeeperOpt
     retryAt: (): number => failure?.retryAt ?? Number.POSITIVE_INFINITY,
     /** Why the wanted routes are not in effect. */
     problem: (): string | undefined =>
-      wanted.length > 0 ? (engine?.obstacle ?? failure?.reason) : undefined,
+      isEmptyTable(wanted) ? undefined : (engine?.obstacle ?? failure?.reason),
+
+    isWanted: (): boolean => !isEmptyTable(wanted),
     /** The addresses that get new connections from the table, or still have some. */
     usedAddresses: async (): Promise<string[]> => {
-      const routed = backendsOf(applied ?? [])
+      const routed = backendsOf(applied ?? EMPTY_TABLE)
       if (monotonicNow() - retiredAt > RETIRED_MS) return routed
       return [...routed, ...(await helper.listConnected().catch(() => []))]
     },
@@ -93,5 +99,4 @@ export const createTableKeeper = ({ docker, image, renderTable }: TableKeeperOpt
   }
 }
 
-const backendsOf = (routes: readonly PortRoute[]): string[] =>
-  routes.flatMap(({ backends }) => backends)
+const backendsOf = ({ routes }: PortTable): string[] => routes.flatMap(({ backends }) => backends)

@@ -17,10 +17,10 @@ const SERVER = `const answer = (client) => process.env.TEXT + ' ' + client.repla
   udp.on('message', (_, { address, port }) => udp.send(answer(address), port, address))`
 
 /** Defines `ask`, which resolves with the answer on a new connection or with the error's code. */
-const PRELUDE = `const [host, port, protocol] = process.argv[1].split(/[:/]/)
+const PRELUDE = `const [, host, port, protocol] = /(.+):([0-9]+).?(udp)?/.exec(process.argv[1])
   const open = () => {
     if (!protocol) return require('net').connect(+port, host)
-    const udp = require('dgram').createSocket('udp4')
+    const udp = require('dgram').createSocket(host.includes(':') ? 'udp6' : 'udp4')
     udp.connect(+port, host)
     return Object.assign(udp, { write: udp.send, destroy: udp.close })
   }
@@ -43,6 +43,17 @@ const ON_ONE_CONNECTION = `${PRELUDE} const socket = open().unref()
   onAnswer(socket, () => { unanswered = 0 })
   process.on('exit', () => unanswered > 100 && console.log('silent'))
   socket.on('connect', () => repeat(() => { unanswered++; socket.write('?') }))`
+
+/** A machine with public addresses, on a link of its own. */
+const ADD_VISITOR = `ip netns add visitor
+  ip link add public type veth peer name eth0 netns visitor
+  sysctl -qw net.ipv6.conf.public.disable_ipv6=0
+  for end in 'public 1' 'eth0 99 -n visitor'; do
+    set -- $end
+    ip $3 $4 addr add 203.0.113.$2/24 dev $1
+    ip $3 $4 addr add 2001:db8::$2/64 dev $1 nodad
+    ip $3 $4 link set $1 up
+  done`
 
 const service = (text: string, ports: string[], options: object = {}) => ({
   image: IMAGE,
@@ -121,7 +132,25 @@ describe('published ports on two hosts', { skip: noLab() }, () => {
     await untilMatch(() => ask(h2, '5053/udp'), /^db /)
     await untilMatch(() => ask(h2, '7103/udp'), /^chat /)
     assert.deepEqual(await listForwarders(h1), ['7000', '7100', '8053', '8080', '8090'])
-    assert.doesNotMatch(await listTables(h2), /serfnode/)
+  })
+
+  test('a visitor from the internet looks private through no host, by IPv4 or IPv6', async () => {
+    for (const host of [h1, h2]) await host.exec(['sh', '-ec', ADD_VISITOR])
+    /** The address that a replica sees. */
+    const visit = async (host: LabHost, target: string) =>
+      (await host.exec(['ip', 'netns', 'exec', 'visitor', 'node', '-e', ASK, target])).split(' ')[1]
+    for (const port of [8080, '8053/udp', 5000, '5053/udp']) {
+      assert.equal(await visit(h1, `203.0.113.1:${port}`), '203.0.113.99', `${port}`)
+      assert.equal(await visit(h2, `203.0.113.1:${port}`), '192.88.99.4', `${port}`)
+    }
+    assert.match(await ask(h2, 8080), /^web (10|172)\./)
+    for (const port of [8080, '8053/udp', 5000])
+      for (const host of [h1, h2])
+        assert.match(
+          `${await visit(host, `2001:db8::1:${port}`)}`,
+          /^192\.88\.99\.[46]$/,
+          `${host.name} ${port}`,
+        )
   })
 
   test('compose ps shows the ports of the file, and no others', async () => {
@@ -233,5 +262,6 @@ describe('published ports on two hosts', { skip: noLab() }, () => {
     assert.deepEqual(await listForwarders(h1), [])
     assert.doesNotMatch(await listTables(h1), /serfnode/)
     await untilEqual(() => listForwarders(h2), [])
+    await eventually(async () => assert.doesNotMatch(await listTables(h2), /serfnode/))
   })
 })

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import type { PortRoute } from '../../../src/network/ports/port-route.ts'
 import { renderPortTable } from '../../../src/network/ports/render-port-table.ts'
 import { toRouterLayout } from '../../../src/network/router/router-layout.ts'
 import { assignExportAddresses } from '../../../src/network/topology/export-addresses.ts'
@@ -7,6 +8,9 @@ import { planHairpins } from '../../../src/network/topology/hairpins.ts'
 import type { Topology, TopologyEndpoint } from '../../../src/network/topology/topology.ts'
 import { INGRESS_NETWORK, PROXY_SERVICE } from '../../../src/spec/ingress/system-project.ts'
 import { service, topologyOf } from './topologies.ts'
+
+const renderRoutes = (routes: PortRoute[], bridges: string[]) =>
+  renderPortTable({ routes, holders: [], networks: [] }, bridges)
 
 const HAIRPIN = { hostAddresses: ['192.0.2.1', '203.0.113.1'], trustedServices: ['shop/tunnel'] }
 const dockerIds = new Map([INGRESS_NETWORK, 'shop_default', 'inner'].map((name) => [name, name]))
@@ -83,23 +87,20 @@ describe('hairpins', () => {
       backends: ['10.4.0.41'],
       hasAlternative: false,
     } as const
-    const table = renderPortTable([{ ...route, hairpins: plan(HAIRPIN).table }], [])
+    const table = renderRoutes([{ ...route, hairpins: plan(HAIRPIN).table }], [])
     const rules = [...table.matchAll(/tcp dport (\d+) .* : (\d+);/g)].map(
       ([, from, to]) => `${from}>${to}`,
     )
     assert.deepEqual(rules, ['8443>8101', '8443>8103', '8443>8105'])
     assert.match(table, /ip saddr \{ 10\.1\.0\.11 \} fib .* : 8101;/)
     assert.match(table, /ip daddr 203\.0\.113\.1 fib .* : 8103;/)
-    const withoutBackend = renderPortTable(
+    const withoutBackend = renderRoutes(
       [{ ...route, backends: [], hairpins: plan(HAIRPIN).table }],
       [],
     )
     assert.deepEqual([/: 8101;/.test(withoutBackend), /route0/.test(withoutBackend)], [true, false])
-    assert.doesNotMatch(renderPortTable([route], []), /hairpin|saddr map/)
-    assert.match(
-      renderPortTable([route, { ...route, hairpins: plan(HAIRPIN).table }], []),
-      /hairpin/,
-    )
+    assert.doesNotMatch(renderRoutes([route], []), /hairpin|saddr map/)
+    assert.match(renderRoutes([route, { ...route, hairpins: plan(HAIRPIN).table }], []), /hairpin/)
   })
 
   test('reach the router only with valid addresses', () => {
