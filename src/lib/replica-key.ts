@@ -30,6 +30,9 @@ export const parseReplicaId = (id: string): ReplicaSlot => {
 
 export const replicaKeyOfId = (id: string): string => id.split('/', 3).join('/')
 
+/** The id of a replica that is updated in place has none. */
+export const replicaVersion = (id: string): string | undefined => id.split('/')[3]
+
 /** `shop/web/2` gives `shop/web`. */
 export const replicaService = (key: string): string => key.slice(0, key.lastIndexOf('/'))
 
@@ -43,3 +46,6 @@ export const siblingServiceKey = (serviceKey: string, name: string): string =>
 
 /** The service name of the container that publishes a legacy project's ports. No real service has it. */
 export const PORT_PUBLISHER = ''
+
+/** Among the names of projects, it stands for the children of node images. */
+export const NODES = 'nodes'

@@ -8,12 +8,13 @@ import type {
   ReplicaHealth,
   ReplicaListing,
 } from '../cluster/catalog/replicas/schema.ts'
-import { replicaKeyOfId, splitServiceKey } from '../lib/replica-key.ts'
+import { NODES, replicaKeyOfId, splitServiceKey } from '../lib/replica-key.ts'
 import { formatAdvice } from '../lib/steps.ts'
 import type { ContainerEndpoint } from '../network/topology/topology.ts'
 import type { ReplicaReport } from '../runtime/replicas/replica-report.ts'
 import { toCatalogPorts } from '../scheduler/catalog-ports.ts'
 import { hasAnnouncedLeave } from '../scheduler/departed-hosts.ts'
+import { isOpenToAll } from '../scheduler/legacy/open-services.ts'
 import { isDown } from '../scheduler/liveness.ts'
 import { findLineage, historyOf } from '../scheduler/releases/lineage.ts'
 import { groupByService, type Slot } from '../scheduler/slots.ts'
@@ -83,7 +84,7 @@ const toService = (id: string, spec: ServiceSpec): Omit<CatalogService, 'wanted'
     aliases: [...new Set(aliases)].filter((alias) => /^\w[\w.-]{0,127}$/.test(alias)),
     networks: attachments.map(({ network }) => network.name),
     exported: spec.networking
-      ? attachments.some(({ is_default, network }) => is_default && !network.internal)
+      ? isOpenToAll(spec) || (attachments.length > 0 && (spec.reachable_from ?? []).includes(NODES))
       : spec.host.NetworkMode === undefined,
     ports: toCatalogPorts(spec),
     labels: Object.fromEntries(

@@ -19,6 +19,7 @@ import {
 import type { RouterContext } from './router-context.ts'
 import {
   answersForService,
+  byPrecedence,
   findAttachment,
   listAddresses,
   type NetworksByName,
@@ -46,7 +47,7 @@ export const planDnsViews = (
 
   const toView = (audience: Audience, containers: readonly LocalContainer[]): DnsView => {
     const own = audience.networks.map(({ name }) => ofNetwork(name))
-    const zone = findZoneNames(audience, services, networks, context)
+    const zone = findZoneNames(audience, services, context)
     const names = overlayTables([...own.map(({ names }) => names), zone])
     const overrides = containers.map(({ service, endpoint }) => ({
       clients: Object.values(endpoint.addresses).flatMap(listAddresses),
@@ -98,21 +99,6 @@ const groupByAudience = (
     }
   }
   return [...groups.values()]
-}
-
-/** The order in which Docker searches a container's networks for a name. */
-const byPrecedence = (
-  networks: readonly TopologyNetwork[],
-  service: TopologyService,
-): TopologyNetwork[] => {
-  const priority = (name: string): number => findAttachment(service, name)?.gatewayPriority ?? 0
-  return networks.toSorted(
-    (a, b) =>
-      priority(b.name) - priority(a.name) ||
-      Number(a.isInternal) - Number(b.isInternal) ||
-      Number(b.subnet6 !== undefined) - Number(a.subnet6 !== undefined) ||
-      (a.name < b.name ? -1 : 1),
-  )
 }
 
 /** A forwarded query would be a way out of an internal network. */

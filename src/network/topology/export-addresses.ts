@@ -1,13 +1,14 @@
-// The one exception to isolation: roles and services on a default network have an address in the
-// `exportRange` of every other network, which the router translates. The network of the
-// ingress proxies has the services with a route there, their sticky slots, and the sources of hairpins.
+// The one exception to isolation: a role has an address in the `exportRange` of every network, which the
+// router translates. So has a service, on the networks of the projects that it admits. The network of the
+// ingress proxies has the services with a route there, their sticky slots and releases, and the sources of hairpins.
 
+import { rangeSize } from '../../lib/ip.ts'
 import { serviceKeyOf } from '../../lib/replica-key.ts'
 import { INGRESS_NETWORK } from '../../spec/ingress/system-project.ts'
 import { type AddressesByKey, assignAddresses } from './assign-addresses.ts'
 import { listHairpinKeys } from './hairpins.ts'
 import type { ExportAddresses, ProxyTarget, RouterContext } from './router-context.ts'
-import { findAttachment, findExportedAttachment, type NetworksByName } from './services.ts'
+import { findAttachment, isExportedToAll, type NetworksByName } from './services.ts'
 import type { Topology, TopologyNetwork } from './topology.ts'
 
 /** `problems` names each network that has too few addresses. */
@@ -23,7 +24,9 @@ export const assignExportAddresses = (
       const { name, exportRange, isInternal } = network
       const keys = listExports(network, { topology, networks, proxyTargets })
       const assign = isInternal ? assignAddresses : assignKeepingRoles
-      const addresses = exportRange ? assign(keys, exportRange, known[name]) : {}
+      const extras =
+        name === INGRESS_NETWORK ? listReleaseKeys(topology, keys.length, exportRange) : []
+      const addresses = exportRange ? assign([...keys, ...extras], exportRange, known[name]) : {}
       return { network, addresses, missing: keys.filter((key) => addresses[key] === undefined) }
     })
   return {
@@ -63,7 +66,8 @@ const listExports = (
   const own = proxyTargets.filter((target) => target.networks || projects.has(target.project))
   if (isInternal) return own.map(({ key }) => key)
   const services = topology.services.filter(
-    (service) => !findAttachment(service, name) && findExportedAttachment(service, networks),
+    (service) =>
+      !findAttachment(service, name) && isExportedToAll(service, [...projects], networks),
   )
   const targetKeys = new Set([...own, ...proxyTargets].map(({ key }) => key))
   return [...targetKeys, ...services.map(serviceKeyOf)]
@@ -76,6 +80,15 @@ const listIngressExports = (topology: Topology): string[] => {
   )
   return [...routed.map(serviceKeyOf), ...listHairpinKeys(topology), ...slots]
 }
+
+export const RELEASES = ['outdated', 'current'] as const
+
+/** For as many services as the addresses that are left allow. */
+const listReleaseKeys = ({ services }: Topology, taken: number, range?: string): string[] =>
+  services
+    .filter(({ hasRoute }) => hasRoute)
+    .slice(0, Math.max(0, ((range ? rangeSize(range) : 0) - 2 - taken) / RELEASES.length))
+    .flatMap((service) => RELEASES.map((release) => slotKey(serviceKeyOf(service), release)))
 
 export const slotKey = (serviceKey: string, slot: string): string => `${serviceKey}/${slot}`
 

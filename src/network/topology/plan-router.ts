@@ -4,7 +4,7 @@ import type { RouterConfig, RouterNetwork, RouterStatus } from '../router/router
 import { planDnsViews } from './dns-views.ts'
 import { planHairpins } from './hairpins.ts'
 import type { RouterContext } from './router-context.ts'
-import { listAddresses } from './services.ts'
+import { listAddresses, listEntryNetworks, type NetworksByName } from './services.ts'
 import type { Topology, TopologyNetwork, TopologyPeer } from './topology.ts'
 import { planVirtualAddresses } from './virtual-addresses.ts'
 
@@ -24,9 +24,20 @@ export const planRouter = (topology: Topology, context: RouterContext): RouterCo
     ],
     ...(hairpins.router && { hairpins: hairpins.router }),
     views: planDnsViews(topology.services, networks, context),
+    ...(context.hasPortTable && { outsiderBackends: listOutsiderBackends(topology, networks) }),
     ...(masqueraded.length > 0 && { masqueraded }),
   }
 }
+
+/** Their answers reach the host on the bridge on which the router has called them. */
+const listOutsiderBackends = ({ services }: Topology, networks: NetworksByName): string[] =>
+  services.flatMap((service) =>
+    service.endpoints.flatMap((endpoint) => {
+      if (endpoint.location !== 'local' || service.hasOtherUplink) return []
+      const [network] = listEntryNetworks(service, endpoint, networks)
+      return (network?.isInternal === false && endpoint.addresses[network.name]?.ipv4) || []
+    }),
+  )
 
 /** A host that is down may only lack its node. Its router then runs on, and learns no new address. */
 const keepsOldRoutes = ({ isUp, isDegraded }: TopologyPeer): boolean => !isUp || isDegraded === true

@@ -19,7 +19,7 @@ import {
 } from './proxy-backends.ts'
 import type { RouterContext } from './router-context.ts'
 import { selectBackends } from './select-endpoints.ts'
-import { findExportedAttachment, serviceZoneNames, zoneNamesOf } from './services.ts'
+import { isExportedToAll, serviceZoneNames, zoneNamesOf } from './services.ts'
 import type { Topology, TopologyEndpoint, TopologyService } from './topology.ts'
 
 /** At least one of `legacy` and `routed` is present. Both are while the service is being moved. */
@@ -39,7 +39,7 @@ type ProxyPlan = Pick<RouterContext, 'proxyTargets' | 'legacyBackends'> & {
 }
 
 /**
- * The proxy must not be a way around isolation, so it serves only exported services. A project that
+ * The proxy must not be a way around isolation, so it serves only the services that admit nodes. A project that
  * still has legacy replicas is served as a whole, because they depend on it.
  */
 export const listProxiedServices = (
@@ -56,7 +56,8 @@ export const listProxiedServices = (
   }
   for (const routed of services) {
     const { project, name } = routed
-    if (!legacyProjects.has(project) && !findExportedAttachment(routed, networksByName)) continue
+    if (!legacyProjects.has(project) && !isExportedToAll(routed, [undefined], networksByName))
+      continue
     const { legacy } = proxied.get(serviceKeyOf(routed)) ?? {}
     proxied.set(serviceKeyOf(routed), { project, name, names: zoneNamesOf(routed), legacy, routed })
   }

@@ -27,6 +27,8 @@ export type RouterContext = {
   exports: ExportAddresses
   proxyTargets: readonly ProxyTarget[]
   legacyBackends: LegacyBackends
+  /** The host can set its port table, which brings the answers to outsiders back to the router. */
+  hasPortTable?: boolean
   /** Services and roles also have names that end in `.service.consul`. */
   hasConsulNames?: boolean
 }

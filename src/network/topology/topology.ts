@@ -57,6 +57,8 @@ export type TopologyEndpoint = ContainerEndpoint & {
   location: 'local' | 'remote' | 'lost'
   /** Its service has a primary, and the service's addresses do not lead to this container. */
   isSecondary?: boolean | undefined
+  /** It is of another version than its service. */
+  isOutdated?: boolean
   /** Which of its service's `stickySlots` it fills. */
   slot?: string
 }
@@ -77,6 +79,8 @@ export type TopologyService = {
   firstPort?: number
   /** It may call the APIs of its host's node. */
   usesApi?: boolean
+  /** See `admits`. */
+  reachableFrom?: readonly string[] | undefined
   /** The proxies of ingress may reach it, on any of its networks. */
   hasRoute?: boolean
   /** With a sticky route: a name for each desired replica. */

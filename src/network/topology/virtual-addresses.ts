@@ -2,13 +2,21 @@ import { serviceKeyOf } from '../../lib/replica-key.ts'
 import { INGRESS_NETWORK } from '../../spec/ingress/system-project.ts'
 import { findLegacyBackend } from '../legacy/proxied-replicas.ts'
 import type { VirtualAddress } from '../router/router-config.ts'
-import { slotKey } from './export-addresses.ts'
+import { RELEASES, slotKey } from './export-addresses.ts'
 import type { RouterContext } from './router-context.ts'
 import { selectBackends } from './select-endpoints.ts'
-import { answersForService, findExportedAttachment, type NetworksByName } from './services.ts'
+import {
+  answersForService,
+  findExportNetwork,
+  listEntryNetworks,
+  type NetworksByName,
+} from './services.ts'
 import type { Addresses, TopologyEndpoint, TopologyService } from './topology.ts'
 
-type Backend = Pick<TopologyEndpoint, 'state' | 'location' | 'isSecondary' | 'slot'> & {
+type Backend = Pick<
+  TopologyEndpoint,
+  'state' | 'location' | 'isSecondary' | 'slot' | 'isOutdated'
+> & {
   addresses: Addresses
 }
 type Target = Omit<VirtualAddress, 'address'>
@@ -50,15 +58,10 @@ const planEntryAddresses = (
 ): VirtualAddress[] => {
   const key = serviceKeyOf(service)
   const entries = [context.links.ofService(key), context.exports[INGRESS_NETWORK]?.[key]]
-  const isInternal = (network: string): number => Number(networks.get(network)?.isInternal ?? true)
-  const candidates = service.attachments
-    .map(({ network }) => network)
-    .sort((a, b) => isInternal(a) - isInternal(b))
-  const replicas = service.endpoints.filter(isReplica).flatMap(({ addresses, ...endpoint }) => {
-    // A replica of the previous version may be on other networks.
-    const network = [...candidates, ...Object.keys(addresses)].find((name) => addresses[name])
-    const own = network === undefined ? undefined : addresses[network]
-    return own ? { ...endpoint, addresses: own } : []
+  const replicas = service.endpoints.filter(isReplica).flatMap((endpoint) => {
+    const [network] = listEntryNetworks(service, endpoint, networks)
+    const addresses = network && endpoint.addresses[network.name]
+    return addresses ? { ...endpoint, addresses } : []
   })
   const backends = selectBackends<Backend>([
     ...replicas,
@@ -79,7 +82,29 @@ const planEntryAddresses = (
       address ? { address, ...toTarget(service, backends, 'ipv4') } : [],
     ),
     ...slots,
+    ...planReleaseAddresses(service, replicas, backends, context),
   ]
+}
+
+/** Where the proxy looks for a file that one release lacks. An outdated replica counts until it has drained. */
+const planReleaseAddresses = (
+  service: TopologyService,
+  replicas: readonly Backend[],
+  backends: readonly Backend[],
+  { exports }: RouterContext,
+): VirtualAddress[] => {
+  const current = backends.filter(({ isOutdated }) => !isOutdated)
+  const outdated = replicas.filter(
+    ({ isOutdated, state, location }) => isOutdated && state !== 'running' && location !== 'lost',
+  )
+  const targets = {
+    current: current.length > 0 ? current : backends,
+    outdated: selectBackends(outdated),
+  }
+  return RELEASES.flatMap((release) => {
+    const address = exports[INGRESS_NETWORK]?.[slotKey(serviceKeyOf(service), release)]
+    return address ? { address, ...toTarget(service, targets[release], 'ipv4') } : []
+  })
 }
 
 const planExportAddresses = (
@@ -91,7 +116,7 @@ const planExportAddresses = (
     context.proxyTargets.map(({ key, address }) => [key, { backends: [address] }]),
   )
   for (const service of services) {
-    const network = findExportedAttachment(service, networks)?.network
+    const network = findExportNetwork(service, networks)
     if (network === undefined) continue
     const backends = findBackends(service, network, context, isReplica)
     targets.set(serviceKeyOf(service), toTarget(service, backends, 'ipv4'))

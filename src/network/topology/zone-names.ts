@@ -10,12 +10,7 @@ import { serviceKeyOf } from '../../lib/replica-key.ts'
 import { type NameEntry, type NameTable, overlayTables, toNameTable } from './name-table.ts'
 import { resolveService } from './network-names.ts'
 import type { RouterContext } from './router-context.ts'
-import {
-  findAttachment,
-  findExportedAttachment,
-  type NetworksByName,
-  zoneNamesOf,
-} from './services.ts'
+import { findAttachment, zoneNamesOf } from './services.ts'
 import type { TopologyNetwork, TopologyService } from './topology.ts'
 
 /** The DNS client. A container that a user has attached belongs to no project. */
@@ -32,11 +27,10 @@ export type DnsClient = {
 export const findZoneNames = (
   client: DnsClient,
   services: readonly TopologyService[],
-  networks: NetworksByName,
   context: RouterContext,
 ): NameTable => {
   const ofServices = services.flatMap((service) => {
-    const addresses = resolveZoneName(service, client, networks, context)
+    const addresses = resolveZoneName(service, client, context)
     return zoneNamesOf(service).map((name): NameEntry => [name, addresses])
   })
   const ownLegacy: NameEntry[] = []
@@ -86,11 +80,8 @@ const findConsulNames = (
 const resolveZoneName = (
   service: TopologyService,
   client: DnsClient,
-  networks: NetworksByName,
   context: RouterContext,
 ): string[] => {
-  const isExported = findExportedAttachment(service, networks) !== undefined
-  if (!isExported && service.project !== client.project) return []
   const shared = client.networks.find(({ name }) => findAttachment(service, name))
   if (shared) return resolveService(service, shared.name)
   return findExportAddress(serviceKeyOf(service), uplinks(client), context)

@@ -1,7 +1,12 @@
 // Derives the topology from the replicated state. What hosts report about their containers counts
 // only as far as they own the addresses.
 
-import { parseReplicaId, replicaKeyOfId, splitServiceKey } from '../../lib/replica-key.ts'
+import {
+  parseReplicaId,
+  replicaKeyOfId,
+  replicaVersion,
+  splitServiceKey,
+} from '../../lib/replica-key.ts'
 import type {
   Addresses,
   ContainerEndpoint,
@@ -113,6 +118,7 @@ const toService = (
     hasOtherUplink: (networking?.attachments ?? []).some(
       ({ network }) => network.scope === 'host' && !network.internal,
     ),
+    ...(spec.reachable_from && { reachableFrom: spec.reachable_from }),
     ...(firstPort && { firstPort }),
     ...(spec.primary && { hasPrimary: true }),
     ...((spec.uses_api || service.rollbackTarget?.uses_api) && { usesApi: true }),
@@ -176,6 +182,8 @@ const collectEndpoints = (
     const isChosen = primary?.key === replicaKeyOfId(endpoint.id) && primary.owner?.host === hostId
     return !(isChosen && endpoint.isPrimary)
   }
+  const isOutdated = ({ id, service }: ContainerEndpoint): boolean =>
+    ![undefined, state.services.get(service)?.spec.version].includes(replicaVersion(id))
   const toSlot = ({ id, service }: ContainerEndpoint, hostId: string): string => {
     const isGlobal = state.services.get(service)?.spec.placement.is_global
     return toSlotName(parseReplicaId(id).number, isGlobal ? hostId : undefined)
@@ -192,6 +200,7 @@ const collectEndpoints = (
         ...endpoint,
         ...(isSuperseded && { state: 'draining' }),
         ...(isSecondary(endpoint, id) && { isSecondary: true }),
+        ...(isOutdated(endpoint) && { isOutdated: true }),
         ...(sticky.has(endpoint.service) && { slot: toSlot(endpoint, id) }),
         addresses: ownedAddresses(endpoint, id, context),
         location,

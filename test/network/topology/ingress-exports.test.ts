@@ -33,7 +33,12 @@ test("the proxies' network leads only to routed services, even on an internal ne
   const { virtualAddresses } = planRouter(topology, { ...known, exports })
   assert.deepEqual(
     virtualAddresses.filter(({ address }) => address.startsWith('10.4.')),
-    [{ address: exports[INGRESS_NETWORK]?.['shop/web'], backends: ['10.3.0.11'] }],
+    Object.entries({ '': ['10.3.0.11'], '/outdated': [], '/current': ['10.3.0.11'] }).map(
+      ([release, backends]) => ({
+        address: exports[INGRESS_NETWORK]?.[`shop/web${release}`],
+        backends,
+      }),
+    ),
   )
   assert.deepEqual(Object.keys(exports['blog_default'] ?? {}), ['role cache', 'shop/db'])
 })
@@ -65,4 +70,32 @@ test('a sticky slot leads to one ready replica of its own, and never to that of 
       .map(({ backends }) => backends),
     [['10.1.0.12'], ['10.1.0.13'], []],
   )
+})
+
+test('the outdated release has an address of its own until it has drained', () => {
+  const addresses = { 'shop/web/outdated': '10.4.255.1', 'shop/web/current': '10.4.255.2' }
+  const backendsWith = (containers: object) => {
+    const topology = topologyOf([
+      service('shop/web', 10, { hasRoute: true, containers: containers as never }),
+    ])
+    const { virtualAddresses } = planRouter(topology, {
+      dockerIds: new Map(),
+      proxyTargets: [],
+      legacyBackends: new Map(),
+      links: assignLinkAddresses(topology),
+      exports: { [INGRESS_NETWORK]: addresses },
+    })
+    return Object.values(addresses).map(
+      (own) => `${virtualAddresses.find(({ address }) => address === own)?.backends}`,
+    )
+  }
+  const old = { isOutdated: true }
+  assert.deepEqual(backendsWith({ 11: old, 12: { state: 'running' } }), ['10.1.0.11', '10.1.0.11'])
+  assert.deepEqual(backendsWith({ 11: old, 12: {} }), ['10.1.0.11', '10.1.0.12'])
+  assert.deepEqual(backendsWith({ 11: { ...old, state: 'draining' }, 12: {} }), [
+    '10.1.0.11',
+    '10.1.0.12',
+  ])
+  for (const gone of [{ state: 'reserved' }, { state: 'running' }, { location: 'lost' }])
+    assert.deepEqual(backendsWith({ 11: { ...old, ...gone }, 12: {} }), ['', '10.1.0.12'])
 })

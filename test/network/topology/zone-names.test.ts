@@ -57,11 +57,11 @@ describe('the names in the zone serf', () => {
     assert.equal(plan([...services, closed]).resolve(STRANGER, 'vault.shop.serf'), undefined)
   })
 
-  test('of a service that is not exported are unknown to other projects on its networks', () => {
+  test('of a service that is not exported work for other projects on its networks', () => {
     const guest = service('blog/guest', 24, { on: { inner: {} }, containers: { 204: {} } })
     const shared = plan([...services, guest], { proxyTargets: [legacy] })
     assert.deepEqual(shared.resolve('10.3.0.204', 'store'), ['10.3.0.11'])
-    assert.equal(shared.resolve('10.3.0.204', 'store.shop.serf'), undefined)
+    assert.deepEqual(shared.resolve('10.3.0.204', 'store.shop.serf'), ['10.3.0.11'])
     assert.equal(shared.resolve('10.3.0.204', 'old.shop.serf'), undefined)
   })
 

@@ -1,9 +1,11 @@
 // Who must not run while a restore replaces data, and which migrations follow. All names are `PROJECT/SERVICE`. Pure.
+
 import { isInProject, splitServiceKey, toServiceKey } from '../../../lib/replica-key.ts'
 import { overlaps } from '../../../spec/compose/project-paths.ts'
 import { isSystemPath } from '../../../spec/container/mount-path.ts'
 import { BACKUP_SERVICE, type BackupSettings } from '../../../spec/service/backup.ts'
 import { listBindMounts } from '../../../spec/service/mounted-paths.ts'
+import { mentions } from '../../../spec/service/reachable-from.ts'
 import { isSuspended, runsAtUp, type ServiceSpec } from '../../../spec/service/service-spec.ts'
 import { targetName } from '../../lifecycle/replica-target.ts'
 import { selectSpecs, withNeeded } from '../deployed-specs.ts'
@@ -92,18 +94,16 @@ export const planOutage = (
 
 /** Whether a service of another project shares a network with the database, or has one of its names in its settings. */
 const reaches = (
-  { container, files, templates = [], networking }: ServiceSpec,
+  spec: ServiceSpec,
   project: string,
   service: string,
   database: ServiceSpec | undefined,
 ): boolean => {
   const listNetworks = (each: ServiceSpec['networking']): string[] =>
     each?.attachments.map(({ network }) => network.name) ?? []
-  if (listNetworks(networking).some((name) => listNetworks(database?.networking).includes(name)))
-    return true
-  const contents = files.map(({ content }) => Buffer.from(content, 'base64').toString())
-  const text = JSON.stringify([container, templates, contents]).toLowerCase()
-  return [service, ...(database?.aliases ?? [])].some((name) =>
-    text.includes(`${name}.${project}.serf`.toLowerCase()),
+  if (
+    listNetworks(spec.networking).some((name) => listNetworks(database?.networking).includes(name))
   )
+    return true
+  return mentions(spec, project, [service, ...(database?.aliases ?? [])])
 }
