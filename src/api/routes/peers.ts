@@ -2,8 +2,9 @@ import type { Member } from '../../cluster/catalog/member.ts'
 import type { ApiBody } from '../schema/components.ts'
 import { HttpError } from '../server/http-error.ts'
 import type { NodeApi } from '../server/node-api.ts'
+import { assertOpenToProjects } from '../server/project-scope.ts'
 import { parseQuery } from '../server/query.ts'
-import { FORWARDED_HEADERS, isPeerRight } from '../server/rights.ts'
+import { FORWARDED_HEADERS, isPeerRight, PROJECT_HEADER } from '../server/rights.ts'
 import {
   type ApiRoute,
   JSON_TYPE,
@@ -64,6 +65,7 @@ export const forwardRoute = (router: Router): ApiRoute => ({
       const message = `/v1/${path.slice(0, 100)} cannot be forwarded to another node`
       throw new HttpError('no-route', message)
     }
+    if (request.project) assertOpenToProjects(route.path)
     const query = parseQuery(request.search, route.query ?? {})
     const member = resolveMember(request.api, node)
     return member.id === request.api.catalog.snapshot().self
@@ -73,7 +75,7 @@ export const forwardRoute = (router: Router): ApiRoute => ({
 })
 
 const forward = async (
-  { api, limiter, header, query, search, signal }: RouteRequest,
+  { api, limiter, header, query, search, project, signal }: RouteRequest,
   member: Member,
   path: string,
 ): Promise<RouteResponse> => {
@@ -84,7 +86,11 @@ const forward = async (
   })
   const { status, headers, body } = await api.peers.get(member, {
     path: `/v1/${path}${search === '' ? '' : `?${search}`}`,
-    headers: { ...Object.fromEntries(requestHeaders), ...FORWARDED_HEADERS },
+    headers: {
+      ...Object.fromEntries(requestHeaders),
+      ...FORWARDED_HEADERS,
+      ...(project && { [PROJECT_HEADER]: project }),
+    },
     timeoutMs: query['watch'] === undefined ? RESPONSE_TIMEOUT_MS : WATCH_TIMEOUT_MS,
     signal,
   })

@@ -34,7 +34,9 @@ const DeployedProjectSchema = v.strictObject({
   settings: v.array(SettingSchema),
   variables: v.array(
     v.strictObject({
-      service: v.optional(describedString('Absent for the alerts and `acme_dns`.')),
+      service: v.optional(
+        describedString('Absent for the alerts and `acme_dns` that 1.18.0 has stored.'),
+      ),
       names: described(
         v.array(v.object({ name: v.string(), env_file: v.optional(v.string()) })),
         'The variables that had a value at `up`.',
@@ -65,6 +67,9 @@ export const UpPreviewSchema = v.strictObject({
       ),
       replicas: v.strictObject({ from: CountSchema, to: CountSchema }),
       runs: v.optional(described(v.boolean(), 'For a job: whether it would get a new run.')),
+      callers: v.optional(
+        v.array(describedString('While the service is open to all: a project that names it.')),
+      ),
       problem: v.optional(describedString('Why a replica would get no host.')),
       steps: StepsSchema,
       misplaced: v.optional(

@@ -5,6 +5,7 @@ import { MEMBER_HEADER } from '../../cluster/rpc/peer-client.ts'
 import { callerOf } from '../../cluster/rpc/tls.ts'
 import { describeError, SerfnodeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
+import { projectOfKey } from '../../lib/replica-key.ts'
 import type { RouterLoader } from '../routes/load-router.ts'
 import type { ConcurrencyLimiter } from './concurrency-limits.ts'
 import { createGuard, type GuardOptions } from './guard.ts'
@@ -14,7 +15,7 @@ import type { NodeApi } from './node-api.ts'
 import { problemHeaders, problemResponse, toProblem } from './problem.ts'
 import { parseQuery } from './query.ts'
 import { hasBody, readJson } from './read-body.ts'
-import { type GrantedRight, hasRight, isPeerRight } from './rights.ts'
+import { type GrantedRight, hasRight, isPeerRight, PROJECT_HEADER } from './rights.ts'
 import type { ApiRoute, RouteResponse } from './route.ts'
 import { closeSignal, sendResponse } from './send.ts'
 import type { ChangeTracker } from './watch/change-tracker.ts'
@@ -47,12 +48,16 @@ export const createDispatcher = (
     if (url.length > MAX_URL_LENGTH) {
       throw new HttpError('url-size', `the URL is longer than ${MAX_URL_LENGTH} characters`)
     }
-    guard(headers)
+    const caller = guard(headers)
+    const project = caller ? projectOfKey(caller) : headers[PROJECT_HEADER]?.toString()
     const queryStart = url.indexOf('?')
     const path = queryStart < 0 ? url : url.slice(0, queryStart)
     const { route, params } = (await loadRouter(path))(method, path)
     onRouted(route)
     if (!hasRight(right, route)) throw forbiddenError(right, route)
+    const scopedApi = project
+      ? (await import('./project-scope.ts')).scopeApi(api, project, route.path)
+      : api
     const search = queryStart < 0 ? '' : url.slice(queryStart + 1)
     const query = route.hasWildcard ? {} : parseQuery(search, route.query ?? {})
     if (!route.body && hasBody(request)) {
@@ -60,7 +65,8 @@ export const createDispatcher = (
     }
     const onLargeBody = () => limiter.acquire('largeRequest', signal)
     return route.handle({
-      api,
+      api: scopedApi,
+      project,
       tracker,
       limiter,
       params,

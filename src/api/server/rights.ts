@@ -37,6 +37,9 @@ const FORWARDED_HEADER = 'x-serfnode-handed-on'
 /** Marks a request that a node forwards on behalf of one of its own clients. */
 export const FORWARDED_HEADERS = { [FORWARDED_HEADER]: '1' } as const
 
+/** Tells another node whose request this is. A client that sends it only limits itself. */
+export const PROJECT_HEADER = 'x-serfnode-project'
+
 /** Whether the request comes from another node on its own behalf. */
 export const isDirectPeerRequest = ({
   right,

@@ -28,6 +28,8 @@ export type RouteRequest = {
   /** The raw query string. */
   search: string
   right: GrantedRight
+  /** With a replica's token: its project, to which `api` is limited. */
+  project?: string | undefined
   /** On the peer channel: the member id of the caller. */
   peer?: string | undefined
   /** `name` must be in lower case. */

@@ -32,6 +32,7 @@ export type GetRoutes = WatchRoutes & {
   '/v1/handlers': { handlers: HandlerReport[] }
   '/v1/keys': Keys
   '/v1/keys/ingress': ApiBody<'IngressKeys'>
+  '/v1/replicas': ApiBody<'CatalogReplicas'>
   '/v1/listing': { listing: ReplicaListing }
   '/v1/records/work': { records: readonly unknown[] }
   '/v1/settings': ApiBody<'HostSettings'>

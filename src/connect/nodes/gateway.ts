@@ -9,6 +9,7 @@ import { NodeError } from '../api/node-error.ts'
 import { forwardTo } from '../api/node-link.ts'
 import { createBridgeLink } from '../bridge/bridge.ts'
 import type { ConnectContext } from '../context.ts'
+import type { ClusterEngines } from '../engine/cluster-engines.ts'
 import {
   connectClusterEngines,
   type HostCoverage,
@@ -38,12 +39,13 @@ export const reachMember = ({ docker, id, signal }: HostClient, member: string):
 export const connectEnginesFromAnyMember = async (
   context: ConnectContext,
   coverage: HostCoverage = {},
-): Promise<HostEngine[]> => {
-  const { engines, node, isPartial } = await connectClusterEngines(context, coverage)
+): Promise<ClusterEngines> => {
+  const cluster = await connectClusterEngines(context, coverage)
+  const { engines, node, isPartial } = cluster
   // Where a host's node is only stopped, this engine would be among the hosts' too.
   return node || isPartial
-    ? engines
-    : [...engines, ...(await connectThroughGateway(context, coverage))]
+    ? cluster
+    : { engines: [...engines, ...(await connectThroughGateway(context, coverage))] }
 }
 
 /** The listing is refused in a cluster without hosts, and by a node of an older release. */
