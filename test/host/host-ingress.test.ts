@@ -55,6 +55,7 @@ const setUp = async () => {
       ingressExports: {
         addresses: () => world.addresses,
         hairpins: () => [],
+        hostAddresses: () => [],
         isApplied: () => world.isApplied,
       },
       deliverFile: (_, { text }) => {

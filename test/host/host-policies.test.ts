@@ -34,7 +34,12 @@ const setUp = (t: TestContext, services?: Record<string, ServiceSpec>) => {
       return 'it answered 503'
     },
     deliverFile: async () => undefined,
-    ingressExports: { addresses: () => ({}), hairpins: () => [], isApplied: () => true },
+    ingressExports: {
+      addresses: () => ({}),
+      hairpins: () => [],
+      hostAddresses: () => [],
+      isApplied: () => true,
+    },
     remoteEngines: () => [],
     pauses: createOwnPauses(),
     state,

@@ -1,7 +1,7 @@
 import type { Table } from '../../cluster/store/table.ts'
 import type { ProxyInput } from '../../network/ingress/proxy-input.ts'
 import type { AddressesByKey } from '../../network/topology/assign-addresses.ts'
-import { slotKey } from '../../network/topology/export-addresses.ts'
+import { RELEASES, slotKey } from '../../network/topology/export-addresses.ts'
 import { clusterNetworks } from '../../scheduler/addresses/cluster-networks.ts'
 import { subnetsOf } from '../../scheduler/addresses/subnets.ts'
 import { chooseCertificates, readThumbprint } from '../../scheduler/ingress/certificates.ts'
@@ -26,7 +26,13 @@ export const planProxyInput = (
       const address = addresses[slotKey(target, slot)]
       return address ? { slot, address } : []
     })
-    return { owner, address: addresses[target], replicas }
+    const [outdated, current] = RELEASES.map((release) => addresses[slotKey(target, release)])
+    return {
+      owner,
+      address: addresses[target],
+      replicas,
+      ...(outdated && current && { releases: { outdated, current } }),
+    }
   }
   const unreached = [...serving].flatMap(([key, target]) => {
     const { address, replicas } = toService(key)

@@ -46,14 +46,22 @@ export const createHostIngress = (context: IngressContext) => {
   const render = (view: ClusterView): RenderedProxy => {
     const digest = computeProxyDigest(table, view)
     const [addresses, hairpins] = [ingressExports.addresses(), ingressExports.hairpins()]
+    const hostAddresses = ingressExports.hostAddresses()
     const minute = Math.floor(context.now() / RESYNC_MS)
-    const key = JSON.stringify([digest, addresses, hairpins, listHiddenRanges(view), minute])
+    const key = JSON.stringify([
+      digest,
+      addresses,
+      hairpins,
+      hostAddresses,
+      listHiddenRanges(view),
+      minute,
+    ])
     if (rendered?.key === key) return rendered
     const { input, problem = listRefused(input)[0] } = planProxyInput(table, view, addresses)
     rendered = {
       key,
       digest,
-      bundle: renderProxyBundle({ ...input, hairpins }),
+      bundle: renderProxyBundle({ ...input, hairpins, hostAddresses }),
       thumbprint: input.thumbprint,
       problem,
       heldUntil: lacksLocalCertificate(input)

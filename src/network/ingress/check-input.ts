@@ -14,6 +14,7 @@ export const isValidRoute = (route: ProxiedRoute): boolean =>
   route.unknown === undefined &&
   (route.address === undefined || isIPv4(route.address)) &&
   (route.replicas ?? []).every(({ slot, address }) => /^\w+$/.test(slot) && isIPv4(address)) &&
+  Object.values(route.releases ?? {}).every((address) => isIPv4(address)) &&
   (route.allow ?? []).every(isValidRange) &&
   (route.users ?? []).every(({ hash }) => isProxyHash(hash)) &&
   v.is(RouteSchema, route)

@@ -8,6 +8,8 @@ type RouteService = {
   address: string | undefined
   /** For `sticky`: an address for each replica, which stays when the replica is replaced. */
   replicas?: readonly { slot: string; address: string }[] | undefined
+  /** The addresses of its outdated replicas, if it has any, and of its current ones. */
+  releases?: { outdated: string; current: string } | undefined
 }
 
 /** Everything that the proxy of one host is configured from. */
@@ -20,6 +22,8 @@ export type ProxyInput = {
   settings: IngressSettings
   /** Sources in these ranges stand for a visitor whose address is hidden, such as the router. */
   hiddenRanges: readonly string[]
+  /** Those of the cluster's hosts, which their containers have too. Only some routes and settings need them. */
+  hostAddresses?: readonly string[]
   /** A connection from `source` comes from a container of this host, which counts as `hostAddress`. */
   hairpins?: readonly { source: string; hostAddress: string; isTrusted: boolean }[]
 }

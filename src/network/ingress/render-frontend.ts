@@ -1,14 +1,17 @@
 // The rules that every request passes. They leave these variables for the backends: `name`, `visitor`,
-// `is_hidden`, `scheme`, and for redirects `http_port` and `https_port` (`:8443`, or unset).
+// `is_hidden`, `is_inside`, `scheme`, and for redirects `http_port` and `https_port` (`:8443`, or unset).
+
 import { isIPv4 } from 'node:net'
 import { isGuarded } from '../../spec/ingress/routes.ts'
 import { HEALTH_PATH } from '../../spec/ingress/system-project.ts'
+import { INSIDE_RANGES, STAND_IN_RANGE } from '../ports/outsiders.ts'
 import { isValidRange, isValidThumbprint } from './check-input.ts'
 import { answer } from './haproxy-syntax.ts'
 import { PROXY_PORTS } from './proxy-command.ts'
 import type { ProxyInput } from './proxy-input.ts'
 import { LOG_SETTINGS, LOGGED_NAME_RULES, SKIP_LOG_RULE } from './render-access-log.ts'
 import { HEADER_RULES } from './render-headers.ts'
+import { IS_ASSET } from './render-servers.ts'
 
 type ProxySettings = ProxyInput['settings']
 
@@ -34,6 +37,7 @@ export const renderFrontend = (input: ProxyInput, hasDefaultCertificate: boolean
     ...HEADER_RULES,
     // From here on, the route decides.
     ...ifLogged(SKIP_LOG_RULE),
+    `use_backend %[var(req.route),field(1,:)]-assets if { method GET HEAD } !{ req.hdr(upgrade) -m found } { var(req.route),field(3,:) -m str assets } ${IS_ASSET}`,
     'use_backend %[var(req.route),field(1,:)]-pooled if { method GET HEAD } !{ req.hdr(upgrade) -m found }',
     'use_backend %[var(req.route),field(1,:)]-fresh',
   ].join('\n  ')
@@ -52,28 +56,49 @@ const binds = ({ hasIpv6 }: ProxySettings, hasDefaultCertificate: boolean): stri
 
 const UNKNOWN_ADDRESS = '0.0.0.0'
 
-const connectionRules = ({ settings, hiddenRanges, hairpins = [] }: ProxyInput): string[] => {
+const connectionRules = ({
+  settings,
+  hiddenRanges,
+  hairpins = [],
+  hostAddresses = [],
+}: ProxyInput): string[] => {
   const { via, ranges = [] } = settings.trustedProxies ?? {}
-  const hidden = [`${UNKNOWN_ADDRESS}/32`, ...hiddenRanges]
+  const hidden = [`${UNKNOWN_ADDRESS}/32`, STAND_IN_RANGE, ...hiddenRanges]
+  // Any container has its host's address. So a range trusts no host, but the host's own address does.
+  const hosts = hostAddresses.filter((address) => !ranges.some((range) => isOnly(address, range)))
   return [
     ...rangeAcls('hidden', hidden),
     ...rangeAcls('trusted', ranges),
+    ...rangeAcls('inside', [
+      ...Object.values(INSIDE_RANGES).flat(),
+      VPN_RANGE,
+      ...hiddenRanges,
+      ...hostAddresses.map(toRange),
+    ]),
+    ...rangeAcls('host', hosts.map(toRange)),
     ...(via === 'proxy-protocol'
-      ? ['tcp-request connection expect-proxy layer4 if trusted_peer !hidden_peer']
+      ? ['tcp-request connection expect-proxy layer4 if trusted_peer !hidden_peer !host_peer']
       : []),
     ...hairpins
       .filter(({ source, hostAddress }) => isIPv4(source) && isIPv4(hostAddress))
       .flatMap(({ source, hostAddress, isTrusted }) => [
         ...(isTrusted
-          ? [
-              'acl trusted_peer var(sess.is_trusted) -m found',
-              `tcp-request connection set-var(sess.is_trusted) bool(1) if { src ${source} }`,
-            ]
+          ? [`tcp-request connection set-var(sess.is_trusted) bool(1) if { src ${source} }`]
           : []),
         `tcp-request connection set-src ipv4(${hostAddress}) if { src ${source} }`,
       ]),
+    // The PROXY protocol replaces the source after the rules of the connection.
+    'tcp-request session set-var(sess.is_trusted) bool(1) if trusted_peer !hidden_peer !host_peer',
+    'acl is_trusted var(sess.is_trusted) -m found',
   ]
 }
+
+/** Tailscale's. */
+const VPN_RANGE = '100.64.0.0/10'
+
+const toRange = (address: string): string => `${address}/${isIPv4(address) ? 32 : 128}`
+
+const isOnly = (address: string, range: string): boolean => range === toRange(address)
 
 const visitorRules = ({ trustedProxies }: ProxySettings): string[] => [
   set('visitor', 'src'),
@@ -82,6 +107,7 @@ const visitorRules = ({ trustedProxies }: ProxySettings): string[] => [
   ...(trustedProxies?.via === 'proxy-protocol' ? proxyProtocolRules() : []),
   ...(trustedProxies?.via === 'x-forwarded-for' ? forwardedForRules() : []),
   `${set('is_hidden', 'bool(1)')} if hidden_visitor`,
+  `${set('is_inside', 'bool(1)')} if inside_visitor`,
 ]
 
 const rangeAcls = (name: string, ranges: readonly string[]): string[] =>
@@ -98,13 +124,13 @@ const proxyProtocolRules = (): string[] => [
 
 /** The visitor is the last address that is no trusted proxy, behind up to three of them. */
 const forwardedForRules = (): string[] => [
-  `${set('is_proxied', 'bool(1)')} if trusted_peer !hidden_peer`,
+  `${set('is_proxied', 'bool(1)')} if is_trusted`,
   `${set('scheme', 'str(https)')} if is_proxied { req.hdr(x-forwarded-proto,-1) -i https }`,
   ...[1, 2, 3].flatMap((hop) => [
     // An entry that is no address leaves the variable as it is.
     set('hop', `ipv4(${UNKNOWN_ADDRESS})`),
     set('hop', `req.hdr_ip(x-forwarded-for,-${hop})`),
-    `${set('visitor', 'var(req.hop)')} if ${hop === 1 ? 'is_proxied' : 'trusted_visitor !hidden_visitor'} { req.hdr_cnt(x-forwarded-for) ge ${hop} }`,
+    `${set('visitor', 'var(req.hop)')} if ${hop === 1 ? 'is_proxied' : 'trusted_visitor !hidden_visitor !host_visitor'} { req.hdr_cnt(x-forwarded-for) ge ${hop} }`,
   ]),
 ]
 

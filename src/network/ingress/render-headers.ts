@@ -17,7 +17,7 @@ export const HEADER_RULES = [
   `http-request del-header '^${anySpelling(RESERVED_HEADERS)}' -m reg`,
   `http-request del-header '^(?=http|.*[^a-z0-9-])${anySpelling(ADDRESS_HEADERS)}' -m reg`,
   // With the PROXY protocol the peer is the balancer's client, who has written the headers.
-  `http-request del-header '^${anySpelling(ADDRESS_HEADERS)}' -m reg unless trusted_peer !hidden_peer`,
+  `http-request del-header '^${anySpelling(ADDRESS_HEADERS)}' -m reg unless is_trusted`,
   // A further proxy would drop the headers that `Connection` names.
   'http-request del-header connection if { req.hdr(connection) -i -m beg x-forwarded x-real-ip }',
   // Requests in such a tunnel would pass no rule.

@@ -1,14 +1,20 @@
 // A request finds its route in a map, and the route's rules are in its backends, so the number of
 // routes does not slow a request down. The variables are those of render-frontend.ts.
+
 import { isGuarded } from '../../spec/ingress/routes.ts'
 import { isValidRoute, type ProxiedRoute, routeNames } from './check-input.ts'
 import { answer } from './haproxy-syntax.ts'
 import { loggedRouteRules } from './render-access-log.ts'
+import type { BackendKind } from './render-servers.ts'
 import { BACKEND_KINDS, renderServers } from './render-servers.ts'
 import { redirect, renderRouteRules } from './route-rules.ts'
 
 /** What becomes of the requests of a URL. `servers` has the lines for each kind of backend. */
-type RouteTarget = { rules: string[]; servers?: string[][]; users?: ProxiedRoute['users'] }
+type RouteTarget = {
+  rules: string[]
+  servers?: Partial<Record<BackendKind, string[]>>
+  users?: ProxiedRoute['users']
+}
 
 export const renderRoutes = (routes: readonly ProxiedRoute[]) => {
   const backends = new Map<string, { id: string; target: RouteTarget }>()
@@ -17,13 +23,16 @@ export const renderRoutes = (routes: readonly ProxiedRoute[]) => {
     const key = JSON.stringify(target)
     const backend = backends.get(key) ?? { id: `route${backends.size}`, target }
     backends.set(key, backend)
-    return { prefix, loose: prefix.toLowerCase(), id: backend.id }
+    const assets = target.servers?.assets ? ':assets' : ''
+    return { prefix, loose: prefix.toLowerCase(), id: backend.id, assets }
   })
   const namesOf = (some: readonly ProxiedRoute[]) => [...new Set(some.flatMap(routeNames))].sort()
   return {
     sections: [...backends.values()].flatMap(({ id, target }) => renderBackends(id, target)),
     files: {
-      'routes.map': routeMap.map(({ prefix, loose, id }) => `${prefix} ${id}:${loose}`),
+      'routes.map': routeMap.map(
+        ({ prefix, loose, id, assets }) => `${prefix} ${id}:${loose}${assets}`,
+      ),
       'loose.map': renderLooseMap(routeMap, routes.filter(isGuarded).flatMap(listAliases)),
       'guarded.list': namesOf(routes.filter(isGuarded)),
       'logged.list': namesOf(routes.filter(({ access_log }) => access_log)),
@@ -66,8 +75,7 @@ const listTargets = (routes: readonly ProxiedRoute[]): [string, RouteTarget][] =
 const toServiceTarget = (route: ProxiedRoute): RouteTarget => {
   // It keeps its URL, or a shorter route would serve that without a password.
   if (!isValidRoute(route)) return { rules: [answer(503, 'This route is invalid.')] }
-  const servers = BACKEND_KINDS.map((kind) => renderServers(route, kind))
-  return { rules: renderRouteRules(route), users: route.users, servers }
+  return { rules: renderRouteRules(route), users: route.users, servers: renderServers(route) }
 }
 
 const toRedirectTarget = ({ scheme, name, access_log, owner }: ProxiedRoute): RouteTarget => ({
@@ -81,9 +89,9 @@ const renderBackends = (id: string, { rules, servers, users }: RouteTarget): str
   ...(users
     ? [`userlist ${id}`, ...users.map(({ name, hash }) => `  user ${name} password '${hash}'`)]
     : []),
-  ...BACKEND_KINDS.flatMap((kind, index) => [
+  ...BACKEND_KINDS.filter((kind) => kind !== 'assets' || servers?.assets).flatMap((kind) => [
     `backend ${id}-${kind} from ${kind}`,
     ...(users ? [`  acl is_user http_auth(${id})`] : []),
-    ...[...rules, ...(servers?.[index] ?? [])].map((line) => `  ${line}`),
+    ...[...rules, ...(servers?.[kind] ?? [])].map((line) => `  ${line}`),
   ]),
 ]

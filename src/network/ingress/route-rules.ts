@@ -1,12 +1,14 @@
 // The rules in the backends of a route. The variables are those of render-frontend.ts.
+
 import type { RouteKeyName } from '../../spec/ingress/route-keys.ts'
 import type { Route } from '../../spec/ingress/routes.ts'
+import { isInsideName } from '../../spec/ingress/routes.ts'
 import type { ProxiedRoute } from './check-input.ts'
 import { answer, literal } from './haproxy-syntax.ts'
 import { outagePageRules, UNLESS_OUTAGE } from './outage-pages.ts'
 import { loggedRouteRules } from './render-access-log.ts'
 import { leadingSlashRule } from './render-frontend.ts'
-import { FAIL_FAST, stickyRules } from './render-servers.ts'
+import { FAIL_FAST } from './render-servers.ts'
 
 /** The variables of the request are gone by the time of the connection to the app. */
 const KEEP_NAME_RULE = 'http-request set-var(txn.name) var(req.name)'
@@ -26,12 +28,14 @@ const RULES: Record<'scheme' | RouteKeyName, KeyRules> = {
       'http-request set-var(txn.is_https) bool(1)',
       'http-after-response set-header strict-transport-security max-age=31536000 if { var(txn.is_https) -m found }',
     ],
-  allow: ({ allow }) =>
-    allow && [
-      'acl is_allowed always_false',
-      ...allow.map((range) => `acl is_allowed var(req.visitor) -m ip ${range}`),
-      `${answer(403, 'Your address is not allowed.')} if !is_allowed || { var(req.is_hidden) -m found }`,
-    ],
+  allow: ({ allow, name }) =>
+    !allow
+      ? insideRules(name)
+      : [
+          'acl is_allowed always_false',
+          ...allow.map((range) => `acl is_allowed var(req.visitor) -m ip ${range}`),
+          `${answer(403, 'Your address is not allowed.')} if !is_allowed || { var(req.is_hidden) -m found }`,
+        ],
   users: ({ users }) => users && ['http-request auth realm Restricted unless is_user'],
   strip_path: ({ strip_path, path }) =>
     strip_path &&
@@ -42,7 +46,8 @@ const RULES: Record<'scheme' | RouteKeyName, KeyRules> = {
       `http-request set-header x-forwarded-prefix ${path}`,
       ...locationRules(path),
     ],
-  sticky: (route) => route.sticky && stickyRules(route),
+  // It is in render-servers.ts.
+  sticky: () => [],
   outage_page: ({ outage_page }) => outage_page && [...outagePageRules(outage_page), ...FAIL_FAST],
   response_headers: ({ response_headers = {} }) => Object.entries(response_headers).map(headerRule),
   compress: ({ compress }) =>
@@ -54,6 +59,13 @@ const RULES: Record<'scheme' | RouteKeyName, KeyRules> = {
   // It is in the list of render-certificates.ts.
   certificate: () => [],
 }
+
+const insideRules = (name: string): string[] =>
+  isInsideName(name)
+    ? [
+        `${answer(403, 'This name is not served to the internet.')} unless { var(req.is_inside) -m found }`,
+      ]
+    : []
 
 export const renderRouteRules = (route: ProxiedRoute): string[] =>
   Object.values(RULES).flatMap((render) => render(route) || [])

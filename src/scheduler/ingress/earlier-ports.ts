@@ -10,21 +10,25 @@ type RoutePorts = Pick<Route, 'name' | 'path' | 'port'> & {
 /** `state` is from before the `up`, which has stored the service as `version`. */
 export type RoutedUpdate = { state: ClusterState; version: string | undefined }
 
+/** The other versions that the service may run again. */
+export const listEarlierVersions = (key: string, { state, version }: RoutedUpdate): string[] => {
+  const { spec, rollbackTarget, lastStable } = state.services.get(key) ?? {}
+  const releases = (spec && state.histories.get(key)?.releases) ?? []
+  const all = [spec, rollbackTarget, lastStable?.spec, ...releases].map((each) => each?.version)
+  return [...new Set(all)].flatMap((each) => (each === undefined || each === version ? [] : each))
+}
+
 export const findEarlierPorts = (
   serviceKey: string,
   route: RoutePorts,
   before: readonly RoutePorts[],
-  { state, version }: RoutedUpdate,
+  update: RoutedUpdate,
 ): Pick<RoutePorts, 'earlierPorts'> => {
-  const service = state.services.get(serviceKey)
   const old = before.find(({ name, path }) => name === route.name && path === route.path)
-  if (!service || !old) return {}
-  const { spec, rollbackTarget, lastStable } = service
-  const releases = state.histories.get(serviceKey)?.releases ?? []
-  const entries = [spec, rollbackTarget, lastStable?.spec, ...releases].flatMap((each) => {
-    if (!each || each.version === version) return []
-    const port = old.earlierPorts?.[each.version] ?? old.port
-    return port === route.port ? [] : [[each.version, port] as const]
+  if (!old) return {}
+  const entries = listEarlierVersions(serviceKey, update).flatMap((version) => {
+    const port = old.earlierPorts?.[version] ?? old.port
+    return port === route.port ? [] : [[version, port] as const]
   })
   return entries.length > 0 ? { earlierPorts: Object.fromEntries(entries) } : {}
 }

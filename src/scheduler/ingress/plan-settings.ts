@@ -1,4 +1,5 @@
 // Checks a `host set` as a whole: the settings of ingress together with those of the nodes.
+
 import { X509Certificate } from 'node:crypto'
 import type { Table } from '../../cluster/store/table.ts'
 import { projectOfKey } from '../../lib/replica-key.ts'
@@ -15,7 +16,6 @@ import {
   IMAGE_CLEANUP,
   isIngressSetting,
   listHostPorts,
-  MISSING_VARIABLES,
 } from '../../spec/settings/host-settings.ts'
 import { GOSSIP_PORT } from '../../spec/settings/peers.ts'
 import { SchedulerError } from '../desired-state.ts'
@@ -25,22 +25,17 @@ import {
   readHostSettings,
   writeHostSettings,
 } from '../host-settings.ts'
-import { putRecord, updateRecord } from '../records/define-record.ts'
+import { updateRecord } from '../records/define-record.ts'
 import { settingCodec } from '../records/kinds.ts'
 import { type ClusterState, listDeployedProjects } from '../state.ts'
+import { findImpostor, listDeployedSpecs } from './impostors.ts'
 
 /** Resolves to the edit that stores the changes. Throws SchedulerError. */
 export const planSettings = async (
   current: Pick<Table, 'get'>,
-  {
-    [MISSING_VARIABLES]: mode,
-    [IMAGE_CLEANUP]: cleanup,
-    ...changes
-  }: Readonly<Record<string, string>>,
+  { [IMAGE_CLEANUP]: cleanup, ...changes }: Readonly<Record<string, string>>,
   state: ClusterState,
 ): Promise<(table: Table) => void> => {
-  if (mode && mode !== 'refuse' && mode !== 'warn')
-    throw new SchedulerError('payload', `${MISSING_VARIABLES}: expected refuse or warn`)
   if (cleanup && cleanup !== 'on' && cleanup !== 'off')
     throw new SchedulerError('payload', `${IMAGE_CLEANUP}: expected on or off`)
   const ofIngress = Object.entries(changes).filter(([name]) => isIngressSetting(name))
@@ -58,11 +53,14 @@ export const planSettings = async (
   const problem =
     listInvalidSettings(given)[0] ??
     findDamagedCertificate(given) ??
+    findImpostor(
+      parseIngressSettings(given).trustedProxies?.services ?? [],
+      new Map(listDeployedSpecs(state)),
+    ) ??
     (takesPorts ? findPortConflict(given, nodes, state) : undefined)
   if (problem !== undefined) throw new SchedulerError('payload', problem)
   return (table) => {
     writeHostSettings(table, nodes)
-    if (mode !== undefined) putRecord(table, settingCodec, MISSING_VARIABLES, mode || 'refuse')
     if (cleanup !== undefined)
       updateRecord(table, settingCodec, IMAGE_CLEANUP, cleanup === 'off' ? cleanup : undefined)
     for (const [name, text] of ofIngress) updateRecord(table, settingCodec, name, text || undefined)

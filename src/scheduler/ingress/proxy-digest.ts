@@ -1,7 +1,9 @@
 // Names what the proxies should have loaded. It hashes the versions of records and not their content,
 // so it is cheap, reveals no key, and is the same on hosts that render different configurations.
+
 import type { Table } from '../../cluster/store/table.ts'
 import { stableHash } from '../../lib/hash.ts'
+import { isGuarded, type Route } from '../../spec/ingress/routes.ts'
 import { groupByService, isAtRest, type Slot } from '../slots.ts'
 import { findRouteTargets } from '../state.ts'
 import type { ClusterView } from '../view.ts'
@@ -17,10 +19,11 @@ export const computeProxyDigest = (
   const versions = table
     .records()
     .flatMap(({ key, epoch, by }) => (INPUT_KEYS.test(key) ? `${key} ${epoch} ${by}` : []))
-  // A route's port also changes without a write, with the version that serves.
-  const ports = readStoredRoutes(table, view.state).map(
-    ({ name, path, port }) => `${name}${path}:${port}`,
-  )
+  // A route's port and guard also change without a write, with the versions that run.
+  const [stored, served] = [false, true].map((each) => readStoredRoutes(table, view.state, each))
+  const ports = (served ?? []).map(({ name, path, port }) => `${name}${path}:${port}`)
+  const countGuards = (routes: readonly Route[] = []): number => routes.filter(isGuarded).length
+  if (countGuards(served) > countGuards(stored)) ports.push(`${countGuards(served)} guards`)
   return stableHash(
     [
       versions.sort(),

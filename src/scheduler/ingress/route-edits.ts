@@ -22,6 +22,7 @@ import { getRecord } from '../records/define-record.ts'
 import { serviceCodec } from '../records/kinds.ts'
 import type { ClusterState } from '../state.ts'
 import { readAcmeDns, setAcmeDns } from './acme-dns.ts'
+import { findImpostor, listDeployedSpecs } from './impostors.ts'
 import { readStoredRoutes, setRoutes } from './routes.ts'
 import { readIngressSettings } from './settings.ts'
 
@@ -32,7 +33,7 @@ type RouteChange = ProjectSpec & {
   without?: readonly string[] | undefined
 }
 
-/** Throws SchedulerError `payload` for a malformed request. */
+/** Throws SchedulerError: `payload` for a malformed request, `conflict` if it endangers a trusted proxy. */
 export const previewRoutes = (
   table: Pick<Table, 'get' | 'now'>,
   state: ClusterState,
@@ -47,6 +48,14 @@ export const previewRoutes = (
     readIngressSettings(table),
     table.now(),
   ]
+  const toKey = (name: string): string => toServiceKey(project, name)
+  const specs = new Map([
+    ...listDeployedSpecs(state).filter(([key]) => !without?.map(toKey).includes(key)),
+    ...Object.entries(services).map(([name, spec]) => [toKey(name), spec] as const),
+  ])
+  const isRequested = (key: string): boolean => Object.keys(services).map(toKey).includes(key)
+  const impostor = findImpostor(settings.trustedProxies?.services ?? [], specs, isRequested)
+  if (impostor) throw new SchedulerError('conflict', impostor)
   const plan = planRoutes({ ...state, stored, settings, nowMs }, project, request, without)
   const problems = plan.problems.length > 0 ? plan.problems : checkEach(request, services, nowMs)
   return { request, stored, routes: plan.routes, problems, ports: Object.values(settings.ports) }

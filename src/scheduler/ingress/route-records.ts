@@ -1,6 +1,15 @@
 import * as v from 'valibot'
 import { dictionary, readonlyArray, UnixTimeSchema } from '../../lib/json-schemas.ts'
+import type { Route } from '../../spec/ingress/routes.ts'
 import { RouteSchema } from '../../spec/ingress/routes.ts'
+
+const EarlierGuardSchema = v.object({
+  version: v.string(),
+  ...v.pick(RouteSchema, ['path', 'users', 'allow']).entries,
+})
+
+export type EarlierGuard = v.InferOutput<typeof EarlierGuardSchema>
+export type GuardedRoute = Route & { earlierGuards?: readonly EarlierGuard[] | undefined }
 
 /** `route/PROJECT/SERVICE`. `since` is when the service got the URL: of two services the older keeps it. */
 export const ServiceRoutesSchema = v.object({
@@ -10,6 +19,7 @@ export const ServiceRoutesSchema = v.object({
       since: UnixTimeSchema,
       /** By version of the service, where it was another. */
       earlierPorts: v.optional(dictionary(RouteSchema.entries.port)),
+      earlierGuards: v.optional(readonlyArray(EarlierGuardSchema)),
     }),
   ),
 })

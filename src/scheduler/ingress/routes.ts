@@ -1,5 +1,6 @@
 // The `route/` records. `up` refuses routes that conflict, but both sides of a partition may have
 // stored one. Every host then serves the older.
+
 import type { Table } from '../../cluster/store/table.ts'
 import { splitServiceKey } from '../../lib/replica-key.ts'
 import {
@@ -11,6 +12,7 @@ import {
 import type { Route } from '../../spec/ingress/routes.ts'
 import { getRecord, putRecord, readRecords, updateRecord } from '../records/define-record.ts'
 import { routeCodec } from '../records/kinds.ts'
+import { findEarlierGuards, mayRun, withEarlierGuards } from './earlier-guards.ts'
 import {
   findEarlierPorts,
   findServingVersion,
@@ -24,22 +26,29 @@ type RouteTable = Pick<Table, 'get'>
 
 /** Those that proxies serve, the oldest first. They contain keys and password hashes. */
 export const readRoutes = (table: RouteTable, state: RoutedState): ServiceRoute[] =>
-  resolveRoutes(readStoredRoutes(table, state)).served
+  resolveRoutes(readStoredRoutes(table, state, true)).served
 
-/** The record of a removed service does not count: it may outlast the service. */
-export const readStoredRoutes = (table: RouteTable, state: RoutedState): ServiceRoute[] => {
+/** The record of a removed service does not count: it may outlast the service. `isServed` adds the guards of earlier releases. */
+export const readStoredRoutes = (
+  table: RouteTable,
+  state: RoutedState,
+  isServed = false,
+): ServiceRoute[] => {
   const entries = [...state.services].flatMap(([key, { deleting }]) =>
     deleting ? [] : (table.get(routeCodec.key(key)) ?? []),
   )
   return [...readRecords(entries, routeCodec)].flatMap(([key, { routes }]) => {
     const [project, service] = splitServiceKey(key)
     const version = findServingVersion(key, state)
-    return routes.map(({ earlierPorts, ...route }) => ({
-      ...route,
-      port: earlierPorts?.[version] ?? route.port,
-      project,
-      service,
-    }))
+    const runs = (each: string): boolean => isServed && mayRun(key, each, state)
+    return routes
+      .flatMap((route) => withEarlierGuards(route, runs))
+      .map(({ earlierPorts, ...route }) => ({
+        ...route,
+        port: earlierPorts?.[version] ?? route.port,
+        project,
+        service,
+      }))
   })
 }
 
@@ -54,9 +63,10 @@ export const setRoutes = (
   update?: RoutedUpdate,
 ): void => {
   const earlier = getRecord(table, routeCodec, serviceKey)?.routes ?? []
-  const stored = withAges(routes, earlier, table.now()).map((route) => ({
+  const stored = withAges(routes, earlier, table.now()).map((route, _, all) => ({
     ...route,
     ...(update && findEarlierPorts(serviceKey, route, earlier, update)),
+    ...(update && findEarlierGuards(serviceKey, route, [earlier, all], update)),
   }))
   if (routes.length === 0) updateRecord(table, routeCodec, serviceKey, undefined)
   else putRecord(table, routeCodec, serviceKey, { routes: stored })

@@ -45,4 +45,8 @@ export const routeUrl = ({ scheme, name, path }: Pick<Route, 'scheme' | 'name' |
 export const isLocalName = (name: string): boolean =>
   LOCAL_DOMAINS.some((domain) => `.${name}`.endsWith(`.${domain}`))
 
+/** Unlike a name for tests, it is not meant for the internet. */
+export const isInsideName = (name: string): boolean =>
+  isLocalName(name) && !`.${name}`.endsWith('.test')
+
 export const LOCAL_DOMAINS = ['localhost', 'test', 'internal', 'home.arpa'] as const

@@ -162,7 +162,29 @@ export const startProxy = async (name: string) => {
     })
   const route: typeof toRoute = (url, more) =>
     toRoute(url, { address: gateway, port: a.port, ...more })
-  return { name, address, gateway, a, b, deliver, load, route, ...createVisitor(address) }
+  /** For the slots 1 to 3: further addresses of the gateway. */
+  const addressOf = (slot: string): string => gateway.replace(/\d+$/, `20${slot}`)
+  const addAddresses = async (): Promise<void> => {
+    const bridge = `br-${(await docker('network', 'inspect', '-f', '{{.Id}}', name)).slice(0, 12)}`
+    const lines = ['1', '2', '3'].map(
+      (slot) => `ip address replace ${addressOf(slot)}/32 dev ${bridge}`,
+    )
+    const flags = ['--rm', '--network=host', '--cap-add=NET_ADMIN', '--entrypoint=sh']
+    await docker('run', ...flags, IMAGE, '-c', lines.join(' && '))
+  }
+  return {
+    addressOf,
+    addAddresses,
+    name,
+    address,
+    gateway,
+    a,
+    b,
+    deliver,
+    load,
+    route,
+    ...createVisitor(address),
+  }
 }
 
 export type TestProxy = Awaited<ReturnType<typeof startProxy>>

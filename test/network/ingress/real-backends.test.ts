@@ -10,9 +10,8 @@ import { after, before, describe, it, type TestContext } from 'node:test'
 import type { TLSSocket } from 'node:tls'
 import { promisify } from 'node:util'
 import * as grpc from '@grpc/grpc-js'
-import { docker, sweep } from '../../support/docker.ts'
+import { sweep } from '../../support/docker.ts'
 import { eventually, untilEqual } from '../../support/eventually.ts'
-import { IMAGE } from '../../support/images.ts'
 import { startProxy, type TestProxy } from './fixture.ts'
 import { issue, ROOT, SETTINGS } from './inputs.ts'
 
@@ -153,31 +152,17 @@ describe('a real gRPC client', () => {
 
 describe('a sticky route', () => {
   const SLOTS = ['1', '2', '3']
-  const addressOf = (slot: string) => proxy.gateway.replace(/\d+$/, `20${slot}`)
 
   /** An app for each slot, at further addresses of the gateway. */
   const setUp = async (t: TestContext) => {
-    const bridge = `br-${(await docker('network', 'inspect', '-f', '{{.Id}}', NAME)).slice(0, 12)}`
-    const script = SLOTS.map(
-      (slot) => `ip address replace ${addressOf(slot)}/32 dev ${bridge}`,
-    ).join(' && ')
-    await docker(
-      'run',
-      '--rm',
-      '--network=host',
-      '--cap-add=NET_ADMIN',
-      '--entrypoint=sh',
-      IMAGE,
-      '-c',
-      script,
-    )
+    await proxy.addAddresses()
     const apps = SLOTS.map((slot) =>
       createServer(({ headers }, response) => response.end(`${slot} ${headers.cookie}`)),
     )
     let port = 0
     for (const [index, app] of apps.entries())
-      port = await listen(t, app, port, addressOf(SLOTS[index]!))
-    const replicas = SLOTS.map((slot) => ({ slot, address: addressOf(slot) }))
+      port = await listen(t, app, port, proxy.addressOf(SLOTS[index]!))
+    const replicas = SLOTS.map((slot) => ({ slot, address: proxy.addressOf(slot) }))
     await proxy.load({
       certificates,
       routes: [proxy.route('shop.test', { port, sticky: true, replicas, owner: 'shop/web' })],
@@ -200,7 +185,7 @@ describe('a sticky route', () => {
   it('keeps a visitor by a cookie that the app does not get, from any address and for any method', async (t) => {
     await setUp(t)
     const { slot, cookie, line } = await visit(from(1))
-    assert.match(line, /^serfnode-\w+=\d; path=\/; HttpOnly; Secure; SameSite=Lax$/)
+    assert.match(line, /^serfnode-\w+=\d; path=\/; HttpOnly; Secure; SameSite=None$/)
     const later = await many((n) =>
       visit({ ...from(n), cookie: `a=b; ${cookie}` }, n % 2 ? 'GET' : 'POST'),
     )
@@ -228,7 +213,7 @@ describe('a sticky route', () => {
       if (visitors[n]!.slot === '1') assert.match(`${slot} ${cookie}`, /^([23]) serfnode-\w+=\1$/)
       else assert.deepEqual([slot, cookie], [visitors[n]!.slot, ''])
 
-    await once(apps[0]!.listen(port, addressOf('1')), 'listening')
+    await once(apps[0]!.listen(port, proxy.addressOf('1')), 'listening')
     const n = visitors.findIndex(({ slot }) => slot === '1')
     await untilEqual(async () => (await visit(from(n))).slot, '1')
     assert.equal((await visit({ ...from(n), cookie: moved[n]!.cookie })).slot, moved[n]!.slot)

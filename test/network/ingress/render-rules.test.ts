@@ -122,7 +122,7 @@ describe("the frontend's rules", () => {
     render({ settings: { ...SETTINGS, ...settings } }).frontend
 
   test('drop the headers that fake an address or a path, and no others', () => {
-    const rules = [...frontendWith({}).matchAll(/del-header '(.*)' -m reg( unless trusted)?/g)]
+    const rules = [...frontendWith({}).matchAll(/del-header '(.*)' -m reg( unless is_trusted)?/g)]
     const listPassed = (applied: typeof rules) =>
       Object.keys(ALL_HEADERS).filter((name) => !applied.some(([, regex]) => name.match(regex!)))
     assert.deepEqual(listPassed(rules), Object.keys(toHeaders(ORDINARY_HEADERS)))

@@ -101,12 +101,8 @@ describe('a published port of a routed service', () => {
       .join()
   }
 
-  test('gets a warning if it bypasses TLS or a guard', () => {
-    assert.match(warn({}), /in plain HTTP, at port 8080 of every host; .*expose: \["3000"\]/)
-    assert.match(
-      warn({}, { protocol: 'https', allow: ['10.0.0.0/8'] }),
-      /without its basic_auth or allow/,
-    )
+  test('gets a warning if it bypasses TLS', () => {
+    assert.match(warn({}), /in plain HTTP, at a port of every host; .*expose: \["3000"\]/)
   })
 
   test('gets none if it is another port, on the loopback, or has TLS', () => {

@@ -39,7 +39,7 @@ secrets:
 const render = (route: Route): string =>
   renderProxyBundle(
     toInput({
-      routes: [{ ...route, address: '10.0.0.2' }],
+      routes: [{ ...route, address: '10.0.0.2', replicas: [{ slot: '1', address: '10.0.0.3' }] }],
       certificates: chooseCertificates(createMemoryTable(), [route], 0),
     }),
   )
@@ -58,7 +58,7 @@ for (const { name, writtenAs } of ROUTE_KEY_LIST) {
 
     test("changes the proxy's files and the plan of up", () => {
       assert.notEqual(render(route), render(PLAIN))
-      assert.match(render(route), /server router/)
+      assert.match(render(route), /server (router|1) 10/)
       assert.notDeepEqual(plan(route), plan(PLAIN))
     })
 

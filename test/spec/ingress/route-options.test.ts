@@ -98,7 +98,7 @@ describe('the options of a route', () => {
       const hairpins = [{ source: '10.0.0.1', hostAddress: ') bind :22', isTrusted: true }]
       const input = toInput({ routes: [toRoute('a.test', keys as object)], hairpins })
       assert.deepEqual(listRefused(input), ['a route of a.test is invalid'])
-      assert.doesNotMatch(renderProxyBundle(input), /bind :22|server router|is_trusted/)
+      assert.doesNotMatch(renderProxyBundle(input), /bind :22|server router|src 10\.0\.0\.1/)
     }
   })
 })

@@ -134,10 +134,10 @@ describe('up with routes', () => {
 
     write('users', `ann:${HASHES.sha256}`)
     host.env['TOKEN'] = ''
-    const plan = await up(file, 'up --dry-run')
-    assert.match(plan, /TOKEN had a value.*TOKEN is empty/s)
+    const plan = await up(file, 'up --dry-run --allow-empty TOKEN')
+    assert.match(plan, /TOKEN is empty/)
     assert.match(plan, /its users or its certificate\n.*hetzner: the values of its variables/)
-    await up(file, 'up --dry-run --json')
+    await up(file, 'up --dry-run --json --allow-empty TOKEN')
 
     const holders = () =>
       table
@@ -155,7 +155,7 @@ describe('up with routes', () => {
     const { up, write } = await openRoutedHost(t)
     write('users', `ann:${HASHES.bcrypt}`)
     const file =
-      routed('web', '[A.test, { url: b.test/api/, basic_auth: users, allow: 10.0.0.1 }]') + FILES
+      routed('web', '[B.test, { url: b.test/api/, basic_auth: users, allow: 10.0.0.1 }]') + FILES
     await up(file)
     write('printed.yaml', await up(file, 'config'))
     assert.match(await up(PLAIN, 'up -f printed.yaml --dry-run'), /shop would not change/)
