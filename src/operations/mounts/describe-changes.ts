@@ -1,6 +1,7 @@
 // A change of what a service mounts, in words. Pure.
+
 import type { NextStep } from '../../lib/steps.ts'
-import { isDeleted, type MountChange } from './compare-mounts.ts'
+import { isDeleted, isPathChange, type MountChange } from './compare-mounts.ts'
 import { isNewVolume, type MountSource } from './mount-sources.ts'
 
 export const describeChange = ({ service, host, target, from, to, held }: MountChange): string => {
@@ -15,7 +16,10 @@ export const describeChange = ({ service, host, target, from, to, held }: MountC
     : `${gets}; if the image has moved its data there, ${service} starts empty`
 }
 
-export const describeRefusal = ({ service, host, target, from, to, held }: MountChange): string =>
+export const describeRefusal = (change: MountChange): string =>
+  isPathChange(change) ? describeNewFolder(change) : describeEmptyVolume(change)
+
+const describeNewFolder = ({ service, host, target, from, to, held }: MountChange): string =>
   [
     `${service} would get ${held ? 'an empty' : 'the new folder'} ${to?.name} at ${target}, in place of ${held ?? from?.name} on ${host}, which has its data`,
     held
@@ -24,10 +28,19 @@ export const describeRefusal = ({ service, host, target, from, to, held }: Mount
     '',
   ].join('\n')
 
-export const adviseOfSwap = ({ service, host }: MountChange): NextStep[] => [
+const describeEmptyVolume = ({ service, host, target, from, to }: MountChange): string =>
+  [
+    `${service} would start empty at ${target}, with ${describeSource(to)} in place of ${describeSource(from)} on ${host}, which has data`,
+    from?.type === 'path'
+      ? `to keep the data, mount that folder, or first convert it: see docs/data/volumes.md`
+      : `to keep the data, mount a volume with name: ${from?.name.split('/')[0]}`,
+    '',
+  ].join('\n')
+
+export const adviseOfSwap = (change: MountChange): NextStep[] => [
   {
-    text: `to run ${service} without that data, which stays on ${host}`,
-    command: 'serfnode up --allow-new-folders',
+    text: `to run ${change.service} without that data, which stays on ${change.host}`,
+    command: `serfnode up --allow-new-${isPathChange(change) ? 'folders' : 'volumes'}`,
   },
 ]
 

@@ -21,7 +21,7 @@ export type ObservedMounts = {
   facts?: PathFacts
   /** The containers that would get other data than they have. */
   changes: readonly MountChange[]
-  /** The changes that would swap a service's data for a new folder, unless the user allows that. */
+  /** The changes that would swap a service's data for a new folder or an empty volume, unless the user allows that. */
   swaps: readonly MountChange[]
   /** Each names a path to send that a symbolic link leads out of the project. */
   linkWarnings: readonly string[]

@@ -8,11 +8,12 @@ import { isJob, type ServiceSpec } from '../../spec/service/service-spec.ts'
 import { selectsHosts } from '../../spec/versions/capabilities.ts'
 import type { Specs } from '../up/adjust-specs.ts'
 import { compareMounts, isPathChange, type MountChange, swapsFolder } from './compare-mounts.ts'
+import { findEmptySwaps } from './empty-volumes.ts'
 import type { ObservedMounts } from './judge-mounts.ts'
 import { type DataFolder, groupDataFolders, locateFolder } from './locate-folder.ts'
 import type { MountDeps } from './mount-deps.ts'
 import { observeHolders, scanHost } from './observe-holders.ts'
-import { hasProjectFolder, observePaths } from './observe-paths.ts'
+import { observePaths } from './observe-paths.ts'
 import { describeOutsideLinks } from './outside-links.ts'
 import { type PathFacts, type PlacedMount, unique } from './path-facts.ts'
 import { placeFolder } from './place-folder.ts'
@@ -26,6 +27,7 @@ export type DraftService = { spec: ServiceSpec; imageVolumes: readonly string[] 
 export type ChangeRules = {
   isTakeOver?: boolean
   allowNewFolders?: boolean | undefined
+  allowNewVolumes?: boolean | undefined
   /** The mounts are those of a one-off container, which replaces none. */
   isOneOff?: boolean
   /** False: existing containers stay. */
@@ -45,25 +47,33 @@ export const observeMounts = async (
     planPaths(project, specs, deps),
     observeHolders(project.name, specs, deps),
   ])
+  const next = Object.fromEntries(
+    Object.entries(drafts).map(([name, draft]) => {
+      const plans = paths.plans.filter(({ mount }) => mount.service === name)
+      return [name, { ...draft, plans }]
+    }),
+  )
   const changes = holders
-    .flatMap((holder) => {
-      const plans = paths.plans.filter(({ mount }) => mount.service === holder.service)
-      return compareMounts(holder, { ...drafts[holder.service]!, plans })
-    })
+    .flatMap((holder) => compareMounts(holder, next[holder.service]!))
     // `run --volume` is meant, and the next run of a job has a new container anyway.
     .filter(({ service, plan, held }) =>
       rules.isOneOff ? plan && !held : !(held && isJob(specs[service]!)),
     )
+  const applied = rules.recreate === false ? [] : changes
   return {
     ...paths,
-    changes: rules.recreate === false ? [] : changes,
-    swaps: rules.allowNewFolders ? [] : await findSwaps(project, changes, rules, deps),
+    changes: applied,
+    swaps: [
+      ...(rules.allowNewFolders ? [] : await findSwaps(changes, rules, deps)),
+      ...(rules.allowNewVolumes || rules.isOneOff
+        ? []
+        : await findEmptySwaps(project, next, { holders, changes: applied }, deps)),
+    ],
     linkWarnings: await describeOutsideLinks(listSentPaths(paths), project),
   }
 }
 
 const findSwaps = async (
-  project: LoadedProject,
   changes: readonly MountChange[],
   { isTakeOver = false }: ChangeRules,
   deps: MountDeps,
@@ -71,7 +81,6 @@ const findSwaps = async (
   const ofPaths = changes.filter(isPathChange)
   // A dry run without a node cannot look at the host.
   if (ofPaths.length === 0 || deps.cluster.hosts.length === 0) return []
-  if (!isTakeOver && (await hasProjectFolder(project, deps))) return []
   const scanned = deps.engines.map(async (engine) => {
     const own = ofPaths.filter(({ hostId }) => hostId === engine.hostId)
     const paths = own.flatMap(({ from, to }) => [from.name, to.name])

@@ -63,10 +63,7 @@ export const observePaths = async (
 }
 
 /** A socket may also be forwarded, or mounted into a container that has its own files. */
-export const hasProjectFolder = async (
-  { source }: LoadedProject,
-  { host, isLocalEngine }: MountDeps,
-) =>
+const hasProjectFolder = async ({ source }: LoadedProject, { host, isLocalEngine }: MountDeps) =>
   isLocalEngine &&
   hasPath(
     host.docker,

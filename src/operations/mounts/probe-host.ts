@@ -17,7 +17,7 @@ import { readInstalledProgram } from '../installed-files.ts'
 import type { MountDeps } from './mount-deps.ts'
 import type { FolderNote, HostPaths } from './path-facts.ts'
 
-/** By path. `read` is for a folder of notes. */
+/** By path, or else all by the name of a volume. `read` is for a folder of notes. */
 export type PathRequests = ReadonlyMap<string, 'scan' | 'hash' | 'read'>
 
 const PROGRAM_FILE = 'path-probe.cjs'
@@ -91,7 +91,8 @@ export const probeHost = async (
     }
   }
   const all = [...requests.keys()]
-  const runOnExisting = async () => run(await listExistingPaths(docker, all))
+  const isVolume = all.every((name) => !name.startsWith('/'))
+  const runOnExisting = async () => run(isVolume ? all : await listExistingPaths(docker, all))
   const { answers, ...mounts } = (await createsMissingPaths(docker))
     ? await runOnExisting()
     : await run(all).catch((error: unknown) =>

@@ -15,8 +15,9 @@ import { findHelperImage, PATH_HELPER } from './path-helper.ts'
 const TEST_PATHS = embedScript('./test-paths.pl', import.meta.url)
 const TIMEOUT_MS = 60_000
 
+/** `path` may also be the name of a volume that exists. */
 export const toMount = (path: string, index = 0): MountSpec => ({
-  Type: 'bind',
+  Type: path.startsWith('/') ? 'bind' : 'volume',
   Source: path,
   Target: `/paths/${index}`,
   ReadOnly: true,

@@ -172,11 +172,11 @@ describe('a path that was replaced on the server', () => {
 })
 
 describe('on the host', () => {
-  test('a new folder in place of one with content is a warning, as is a copied project', async (t) => {
+  test('a new folder in place of one with content is refused, and a copied project is a warning', async (t) => {
     const { up, put } = await openFolderCluster(t, { isOnHost: true })
     put('data/rows')
     await up(['./data:/data'])
-    assert.match(`${(await up(['./new:/data'], { isDryRun: true })).warnings}`, /in place of/)
+    await assert.rejects(up(['./new:/data']), /would get the new folder/)
     put('copy/data/rows')
     const { said } = await up(['./data:/data'], { folder: 'copy' })
     assert.equal(said.match(/warning/g)?.length, 1, said)

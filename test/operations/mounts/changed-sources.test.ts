@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { openFolderCluster } from './folder-cluster.ts'
 
-describe('any other change of source is a warning', () => {
+describe('any other change of source is a warning, once it is allowed', () => {
   const subpath = { type: 'volume', source: 'one', target: '/a', volume: { subpath: 'x' } }
   type Side = [volumes: unknown[], imageVolumes?: string[]]
   const cases: [string, Side, Side, RegExp | undefined][] = [
@@ -86,7 +86,7 @@ describe('any other change of source is a warning', () => {
       const { up, put } = await openFolderCluster(t)
       put('data/rows')
       await up(before, { imageVolumes: old })
-      const { warnings } = await up(after, { imageVolumes: next })
+      const { warnings } = await up(after, { imageVolumes: next, allowNewVolumes: true })
       assert.equal(warnings.length, expected ? 1 : 0, `${warnings}`)
       assert.match(`${warnings}`, expected ?? /^$/)
     })
@@ -98,7 +98,8 @@ describe('any other change of source is a warning', () => {
     const used = { name: 'shop_one', host: 'h2', state: 'used', project: 'shop', service: 'db' }
     const others = [{ project: 'blog' }, { service: 'web' }, { state: 'unused' }, { number: 1 }]
     cluster.volumes.push(used, ...others.map((it) => ({ ...used, name: 'other', ...it })))
-    const plan = async (volume: string) => (await up([volume], { isDryRun: true })).warnings
+    const plan = async (volume: string) =>
+      (await up([volume], { isDryRun: true, allowNewVolumes: true })).warnings
     assert.equal((await plan('two:/a')).length, 1)
     state.reachable = [h1]
     assert.deepEqual(await plan('one:/a'), [])

@@ -118,6 +118,7 @@ describe('containers', () => {
     await up(['./a:/data'], { services })
     assert.deepEqual((await up(['./a:/data'], { services })).warnings, [])
     const { warnings, outdated, said } = await up(['one:/data'], {
+      allowNewVolumes: true,
       services: { web: { image: 'app' } },
     })
     assert.deepEqual([warnings.length, outdated], [2, []])
@@ -176,12 +177,12 @@ describe('the refusal', () => {
     await assert.rejects(up(['/mnt/typo:/data']), REFUSAL)
   })
 
-  test('is for a laptop too whose server has a checkout at the same path', async (t) => {
+  test('is the same on a laptop and on a server with a checkout', async (t) => {
     const { up, h1, state, directory } = await deployed(t)
     h1.put(`${directory}/compose.yaml`)
     await assert.rejects(up(['/mnt/typo:/data']), REFUSAL)
     state.isLocalEngine = true
-    assert.equal((await up(['/mnt/typo:/data'])).warnings.length, 1)
+    await assert.rejects(up(['/mnt/typo:/data']), REFUSAL)
   })
 
   test("is not for a path of the system, or for another service's existing folder", async (t) => {

@@ -54,7 +54,7 @@ test('an up that offers a take-over needs a yes on a terminal', async (t) => {
   const offer = { offersTakeOver: true }
   assert.deepEqual(await decide(offer, 'y\n'), ['shop-db-1'])
   for (const typed of ['n\n', '\n', undefined])
-    await assert.rejects(decide({ ...offer, yes: true }, typed), RUN_BY_COMPOSE)
+    await assert.rejects(decide({ ...offer, allowNewFolders: true }, typed), RUN_BY_COMPOSE)
 })
 
 test('a command that offers no take-over does not ask', async (t) => {

@@ -57,7 +57,12 @@ export const createRestoreActions = (
   const up = async (names: readonly string[], options: Partial<UpOptions>): Promise<void> => {
     const services = names.filter((name) => Object.hasOwn(project.services, name))
     if (services.length > 0)
-      await upProject(project, { services, rerunsJobs: false, ...options }, context, async () => {})
+      await upProject(
+        project,
+        { services, rerunsJobs: false, allowNewVolumes: true, ...options },
+        context,
+        async () => {},
+      )
   }
   const scaleSchedules = async (keys: readonly string[], count: number): Promise<void> => {
     for (const { project: owner, name, schedule } of await host.services())

@@ -81,7 +81,11 @@ export const openRestore = async (
     makeSpecs: async (services) =>
       (
         await prepareHosts(
-          await agreeOnPlan(project, { services: [...services], rerunsJobs: false }, quiet),
+          await agreeOnPlan(
+            project,
+            { services: [...services], rerunsJobs: false, allowNewVolumes: true },
+            quiet,
+          ),
           context,
         )
       ).specs,
