@@ -54,7 +54,7 @@ describe('a removed host', () => {
         `seed ${seed}`,
       )
       assert.match(toPlacementView(removed.view!, 0).excluded ?? '', /was removed/)
-      assert.deepEqual([sim.where('web').length, sim.where('db').length], [3, 1], `seed ${seed}`)
+      assert.deepEqual([sim.where('web').length, sim.where('db').length], [3, 0], `seed ${seed}`)
       for (const { id } of sim.hosts.filter((host) => host !== removed)) {
         assert.ok(!hostsSeenBy(sim, id).includes('h2'), `seed ${seed}: ${id} lists h2`)
       }
@@ -82,7 +82,7 @@ describe('a removed host', () => {
     sim.partition({ side: [] })
     sim.run(10_000)
     assert.deepEqual([hostsSeenBy(sim, 'h1'), hostsSeenBy(sim, 'h2')], [['h1'], ['h2']])
-    assert.deepEqual(sim.where('db'), ['h1', 'h2'])
+    assert.deepEqual(sim.where('db'), ['h2'])
   })
 
   test('is only forgotten while a host of an older release remains', () => {

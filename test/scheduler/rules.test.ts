@@ -4,6 +4,7 @@ import { deleteServices } from '../../src/scheduler/desired-state.ts'
 import { updateHostSpec } from '../../src/scheduler/host-spec.ts'
 import { planRebalance, rebalance } from '../../src/scheduler/rebalance.ts'
 import { simulate } from '../../src/scheduler/simulate.ts'
+import { forgetVolumes } from '../../src/scheduler/volumes/volume-edits.ts'
 import type { ServiceSpec } from '../../src/spec/service/service-spec.ts'
 import { toPlacementView } from '../../src/views/placement-view.ts'
 import { placed, spec } from '../runtime/replicas/fixtures.ts'
@@ -186,17 +187,28 @@ describe('a volume', () => {
     )
   })
 
-  test('of a forgotten host is not used again when the host returns', () => {
+  test('that was forgotten with its host is not used again when the host returns', () => {
     const sim = running({ db })
     sim.partition({ side: ['h2'] })
     sim.run(15_000)
     updateHost(sim, 'h2', { forget: true })
+    sim.on('h1', (table, view) => forgetVolumes(table, view, ({ host }) => host === 'h2'))
+    sim.run(5_000)
     sim.partition({ side: [] })
     sim.run(5_000)
     assert.match(`${sim.where('db')}`, /^h[13]$/)
   })
 
-  test('is waited for until its host is forgotten', () => {
+  test('of a global service is forgotten with its host', () => {
+    const sim = running({ db: placed({ ...db.placement, is_global: true }) })
+    sim.host('h2').kill()
+    sim.run(60_000)
+    updateHost(sim, 'h2', { forget: true })
+    const { volumes } = sim.host('h1').view!.state
+    assert.deepEqual([...volumes.values()].map(({ host }) => host).sort(), ['h1', 'h3'])
+  })
+
+  test('is waited for until it is forgotten, and not only its host', () => {
     const sim = running({ db })
     assert.throws(() => updateHost(sim, 'h2', { forget: true }), /h2 is up/)
     sim.host('h2').kill()
@@ -206,6 +218,10 @@ describe('a volume', () => {
       [[], ['waits for h2, which has its data']],
     )
     updateHost(sim, 'h2', { forget: true })
+    sim.run(10_000)
+    assert.deepEqual(sim.where('db'), [])
+    sim.on('h1', (table, view) => forgetVolumes(table, view, () => true))
+    sim.run(5_000)
     assert.equal(sim.where('db').length, 1)
   })
 })

@@ -37,7 +37,6 @@ import {
   HOST_SETTING_NAMES,
   IMAGE_CLEANUP,
   INGRESS_SETTING_NAMES,
-  MISSING_VARIABLES,
 } from '../../spec/settings/host-settings.ts'
 import type { OperationContext, StreamingContext } from '../context.ts'
 import { discardNode } from '../replace-node/backup-node.ts'
@@ -74,7 +73,6 @@ export const listIdleHostData = async (
   const resets = [...HOST_SETTING_NAMES, ...INGRESS_SETTING_NAMES, IMAGE_CLEANUP].flatMap((name) =>
     shared?.settings[name] ? `${name}=` : [],
   )
-  if (shared?.settings[MISSING_VARIABLES] === 'warn') resets.push(`${MISSING_VARIABLES}=`)
   return [
     ...(items.length > 0 ? [`shared values (${serfnode} kv rm KEY)`] : []),
     // Only its records keep `up` from an outdated folder or volume.

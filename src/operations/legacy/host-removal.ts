@@ -9,6 +9,10 @@ import { serviceOf } from '../hosts/bound-to-host.ts'
 export const waitsForCopies = ({ hosts }: PlacementView, lost: HostView): boolean =>
   hosts.every((host) => host.id === lost.id || !isOlderThan(host, '1.9.4'))
 
+/** The node that removes the host decides. Up to 1.18.0, it lets a service without a copy start empty. */
+export const waitsWithoutCopy = ({ self, hosts }: PlacementView): boolean =>
+  !hosts.some((host) => host.id === self && isOlderThan(host, '1.20.0'))
+
 /** A host of 1.0.0 does not report its volumes, so they are unknown, and not none. */
 export const hasUnknownVolumes = (host: HostView): boolean => isOlderThan(host, '1.1.0')
 

@@ -12,7 +12,7 @@ import { hostName } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import { specImages } from '../../spec/service/image-identity.ts'
 import { isFetchOf, specCopies } from '../../spec/service/mounted-paths.ts'
-import { needsQuorum } from '../../spec/service/service-spec.ts'
+import { bindsOthersToQuorum } from '../../spec/service/service-spec.ts'
 import { checkMovable, checkTarget, describeDrain } from './check-target.ts'
 
 type TakeoverRule = (view: ClusterView, copy: StoredCopy) => Advice | undefined
@@ -53,7 +53,7 @@ const fittingHost: TakeoverRule = (view, { services, from, to }) => {
 }
 
 const majority: TakeoverRule = (view, { services }) =>
-  quorumMargin(view.liveness) <= 0 && listSpecs(view.state, services).some(needsQuorum)
+  quorumMargin(view.liveness) <= 0 && listSpecs(view.state, services).some(bindsOthersToQuorum)
     ? describeMissingHosts('on_cut: majority needs more than half of the hosts', view)
     : undefined
 

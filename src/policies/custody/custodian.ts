@@ -10,6 +10,7 @@ import { updateRecord } from '../../scheduler/records/define-record.ts'
 import { protectionCodec } from '../../scheduler/records/kinds.ts'
 import { hostName } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
+import { trackReceived } from '../../scheduler/volumes/rewound-volumes.ts'
 import { parseCopyName } from '../../spec/service/volume-copies.ts'
 import { createArchiveRequests } from './archives/archive-requests.ts'
 import { createConversionRequests } from './conversions/conversion-requests.ts'
@@ -79,6 +80,7 @@ export const createCustodian = (options: CustodyOptions) => {
         }),
       ),
       standbys: planSeries(view, own.standbys, { newId: context.newId, clock: table.now() }),
+      received: trackReceived(view, own.received),
       ...blocked,
       failovers: failovers.length > 0 ? Object.fromEntries(failovers) : undefined,
       stopped: own.stopped.filter(tasks.isBusy),

@@ -12,7 +12,6 @@ import { listLinkedVolumes } from './data-unit.ts'
 import {
   currentGeneration,
   findOpenHandover,
-  isDoneOn,
   isLeftBehind,
   listHandedVolumes,
   usesVolume,
@@ -28,7 +27,6 @@ import {
   isUnfinished,
   volumeNames,
 } from './records.ts'
-import { listStoredCopies } from './stored-copies.ts'
 import { toAcceptStep } from './volume-steps.ts'
 
 type HoldView = Pick<ClusterView, 'state' | 'liveness'>
@@ -65,7 +63,7 @@ export const findDataHold = (
   mayStop = true,
 ): DataHold | undefined => {
   const { hosts, handovers, conversions } = state.custody
-  if (hosts.size + handovers.length + conversions.size === 0) return undefined
+  const rules = hosts.size + handovers.length + conversions.size === 0 ? [unsynced] : HOLD_RULES
   const context = {
     state,
     liveness,
@@ -74,7 +72,7 @@ export const findDataHold = (
     mayStop,
     custody: state.custody.hosts.get(hostId) ?? EMPTY_CUSTODY,
   }
-  const holds = HOLD_RULES.flatMap((rule) => rule(context) ?? [])
+  const holds = rules.flatMap((rule) => rule(context) ?? [])
   return holds[0] && { ...holds[0], stops: holds.some(({ stops }) => stops) }
 }
 
@@ -187,18 +185,13 @@ const unsyncedHolder: HoldRule = ({ state, liveness, replica, hostId, custody })
   return mustWait ? AWAITS_NEWER_DATA : undefined
 }
 
-/** A copy that is no longer renewed may have been promoted too, and no series names its host. */
-const unsyncedBesideCopy: HoldRule = ({ state, replica, hostId, custody }) => {
-  if (!state.hosts.get(hostId)?.isSyncing) return undefined
-  const asked = [hostId, ...concerning(custody.standbys, replica).map(({ to }) => to)]
-  const others = [
-    ...concerning(listStoredCopies(state), replica).map(({ to }) => to),
-    ...concerning(state.custody.handovers, replica).flatMap((each) =>
-      state.hosts.has(each.from) && !isDoneOn(state, each, each.from) ? each.from : [],
-    ),
-  ]
-  return others.some((id) => !asked.includes(id)) ? AWAITS_NEWER_DATA : undefined
-}
+/** Another host may have got the data meanwhile, from a copy or from a backup. */
+const unsynced: HoldRule = ({ state, replica, hostId }) =>
+  replica.service.spec.placement.has_data &&
+  state.hosts.size > 1 &&
+  state.hosts.get(hostId)?.isSyncing
+    ? AWAITS_NEWER_DATA
+    : undefined
 
 const lastPassOfMove: HoldRule = ({ state, replica, custody, mayStop }) => {
   const move = concerning(custody.moves, replica).find(
@@ -244,7 +237,7 @@ const HOLD_RULES = [
   inMinority,
   unheard,
   unsyncedHolder,
-  unsyncedBesideCopy,
+  unsynced,
   lastPassOfMove,
   stoppedForCopy,
   convertedFolder,

@@ -1,13 +1,22 @@
-// A volume that has a copy outlives the removal of its host: its record stays as a lost one, and keeps
-// the services from starting empty until a user promotes the copy or forgets the volume.
+// A volume outlives the removal of its host: its record stays as a lost one, and keeps the services
+// from starting empty until a user promotes a copy, restores a backup or forgets the volume.
+
 import { toReplicaKey } from '../../lib/replica-key.ts'
 import type { ClusterState, VolumeRecord } from '../state.ts'
+import { canRefill } from '../volumes/member-volumes.ts'
 import { findHolder, findOpenHandover } from './handovers.ts'
 import { listCompleteCopies } from './stored-copies.ts'
 
 /** Whether its record is to stay when its host is removed. */
 export const outlivesHost = (state: ClusterState, volume: VolumeRecord): boolean =>
-  hasCopyElsewhere(state, volume) && !isReplaced(state, volume)
+  hasCopyElsewhere(state, volume) ? !isReplaced(state, volume) : !isDispensable(state, volume)
+
+/** A member fills again from the others, and a global service has a volume of its own on each host. */
+const isDispensable = (state: ClusterState, volume: VolumeRecord): boolean =>
+  canRefill(state, volume.name) ||
+  isReplaced(state, volume) ||
+  (state.services.get(volume.service)?.spec.placement.is_global ??
+    listNamesakes(state, volume).length > 0)
 
 /** It has outlived its host, and nothing has taken its place or is about to. */
 export const isOrphaned = (state: ClusterState, volume: VolumeRecord): boolean =>

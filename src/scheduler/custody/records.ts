@@ -207,6 +207,8 @@ export const HostCustodySchema = v.object({
   obstacleSteps: v.optional(dictionary(StoredStepsSchema)),
   /** By series: when this host promotes its copy, unless the data's host returns. */
   failovers: v.optional(dictionary(UnixTimeSchema)),
+  /** By series: the last `attempt` whose copy has come here. A restored host may overwrite its own record, but not this. */
+  received: v.optional(dictionary(IntegerSchema)),
   /** By series that has ended: when its copy on this host was taken, or 0 if it is incomplete. */
   outdated: v.optional(dictionary(UnixTimeSchema)),
 })

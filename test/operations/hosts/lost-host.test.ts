@@ -43,15 +43,23 @@ const loseFirst = async (t: TestContext, ...args: Parameters<typeof simulateCust
 describe('host rm of a dead host', () => {
   for (const hosts of [2, 3])
     test(`of ${hosts} asks once, promotes all copies, and returns when the services run`, async (t) => {
-      const { sim, agree, hostIds } = await loseFirst(t, { db, queue, cache }, { hosts })
+      const { sim, agree, hostIds } = await loseFirst(t, { db, queue }, { hosts })
       const { code, text, questions } = await agree('host rm h1')
       assert.deepEqual([code, questions], [0, 1], text)
       assert.match(text, /shop\/db will start on h2 with the copy of data .* old, and without what/)
-      assert.match(text, /shop\/cache will start elsewhere with empty volumes.*volume import/s)
       assert.ok(placementOf(sim).replicas.every(({ ready }) => ready))
       assert.notEqual(sim.rows('h2') & sim.rows('h1'), 0n)
       assert.doesNotMatch(hostIds(), /h1/)
     })
+
+  test('leaves a service without a copy waiting, until the advice is followed', async (t) => {
+    const { agree, succeed, running } = await loseFirst(t, { db, cache })
+    const { code, text } = await agree('host rm h1')
+    assert.match(text, /shop\/cache has no copy of cache, and will wait.*backup restore/s)
+    assert.deepEqual([code, await running()], [1, 'db'], text)
+    await succeed(`${/ (volume forget \w+)/.exec(text)?.[1]} --yes`)
+    assert.equal(await running(), 'db cache')
+  })
 
   test('does not wait for a broken project that had nothing on that host', async (t) => {
     const { sim } = await loseFirst(t, { db })
@@ -70,7 +78,7 @@ describe('host rm of a dead host', () => {
     const { effects } = JSON.parse((await command('host rm h1 --dry-run --json')).stdout)
     assert.deepEqual(
       [effects[0].type, effects[0].copy.host, effects[1].type],
-      ['promote', 'h2', 'empty'],
+      ['promote', 'h2', 'wait'],
     )
     await refuses('host rm h1', /to confirm: serfnode host rm h1 --promote --yes/)
     await refuses('host rm h1 --json --yes', /needs --dry-run/)
@@ -99,11 +107,11 @@ describe('host rm of a dead host', () => {
     )
     assert.equal(await running(), '')
     await succeed('host rm h1 --no-promote --yes')
-    assert.equal(await running(), 'cache')
+    assert.equal(await running(), '')
   })
 
   test('starts nothing empty if a promotion fails, and goes on when it is repeated', async (t) => {
-    const { hooks, succeed, refuses, running } = await loseFirst(t, { db, queue, cache })
+    const { hooks, refuses, running } = await loseFirst(t, { db, queue, cache })
     let count = 0
     hooks.beforeChange = () => assert.notEqual(++count, 2, 'no space')
     await refuses(
@@ -111,8 +119,8 @@ describe('host rm of a dead host', () => {
       /h1 is not removed: promoted shop\/\w+, but not shop\/\w+: no space/,
     )
     assert.match(await running(), /^(db|queue)$/)
-    await succeed('host rm h1 --promote --yes')
-    assert.equal(await running(), 'db queue cache')
+    await refuses('host rm h1 --promote --yes', /h1 is removed, but these do not run: shop\/cache/)
+    assert.equal(await running(), 'db queue')
   })
 
   test('leaves a host alone that comes back during the question', async (t) => {
@@ -131,7 +139,7 @@ describe('host rm of a dead host', () => {
       sim.host('h2').wakeAt = 0
       return sim.run(3_000)
     })
-    assert.match(text, /the plan has changed: shop\/db will start elsewhere with empty/)
+    assert.match(text, /the plan has changed: shop\/db has no copy of data, and will wait/)
     assert.equal(await running(), '')
   })
 
@@ -168,7 +176,7 @@ describe('host rm of a dead host', () => {
     const said = await (await commandsOn(t, sim, 'h2')).succeed('host rm h1 --promote --yes')
     assert.match(
       said,
-      /shop\/db has a copy, and will wait after its next up.*shop\/cache loses cache/s,
+      /shop\/db has a copy, and will wait after its next up.*shop\/cache has no copy of cache, and will wait/s,
     )
   })
 

@@ -76,7 +76,7 @@ describe('the plan of host rm', () => {
     assert.deepEqual(effectsOf({ volumes }, { copies: [transfer()] }), ['promote shop/db data'])
     for (const changes of [{ from: 'h3' }, { to: 'h1' }, { lacks: 'logs' }])
       assert.deepEqual(effectsOf({ volumes }, { copies: [transfer(changes)] }), [
-        'empty shop/db data',
+        'wait shop/db data',
       ])
   })
 
@@ -100,7 +100,7 @@ describe('the plan of host rm', () => {
       effectsOf({ volumes }, { handovers: [transfer({ ...arrival, ...changes })] })
     assert.deepEqual(effectsWith({}), ['return shop/db data'])
     for (const changes of [{ installed: true }, { to: 'h3' }, { from: 'h3' }])
-      assert.deepEqual(effectsWith(changes), ['empty shop/db data'])
+      assert.deepEqual(effectsWith(changes), ['wait shop/db data'])
   })
 
   test('names each volume that goes, also one that was lost before and has no successor', () => {
@@ -112,7 +112,7 @@ describe('the plan of host rm', () => {
     ]
     assert.deepEqual(effectsOf({ volumes: all, replicas: [replica('agent', { only: 'h1' })] }), [
       'lose-volume shop/agent cache',
-      'empty shop/db lost',
+      'wait shop/db lost',
     ])
   })
 
@@ -125,7 +125,7 @@ describe('the plan of host rm', () => {
     ]
     const elsewhere = [volume('logs', { host: 'h2' })]
     assert.deepEqual(effectsOf({ hosts, replicas, volumes: elsewhere }), ['empty shop/db'])
-    assert.deepEqual(effectsOf({ hosts, replicas, volumes }), ['empty shop/db data'])
+    assert.deepEqual(effectsOf({ hosts, replicas, volumes }), ['wait shop/db data'])
     assert.deepEqual(effectsOf({ replicas }), [])
   })
 
@@ -188,7 +188,7 @@ describe('the text of host rm', () => {
     const lost = say(afterLoss({ volumes }))
     assert.match(
       lost,
-      /empty volumes: data has no copy\n.*gives up.*\n.*volume import.*\n.*next: s up/,
+      /no copy of data, and will wait.*s volume forget data\n.*gives up.*\n.*backup restore.*volume import/,
     )
     const unused = say(afterLoss({ volumes: [volume('data', { state: 'unused' })] }))
     assert.match(unused, /volume import.*\n {2}if h1/)

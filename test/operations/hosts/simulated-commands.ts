@@ -9,6 +9,7 @@ import { requirePromotable } from '../../../src/policies/custody/promotion.ts'
 import { findRisks } from '../../../src/policies/risks/find-risks.ts'
 import { updateHostSpec } from '../../../src/scheduler/host-spec.ts'
 import { simulate } from '../../../src/scheduler/simulate.ts'
+import { forgetVolumes } from '../../../src/scheduler/volumes/volume-edits.ts'
 import { toPlacementView } from '../../../src/views/placement-view.ts'
 import { toServiceViews } from '../../../src/views/service-view.ts'
 import { createStockedHost } from '../../cli/stocked-host.ts'
@@ -36,6 +37,12 @@ export const commandsOn = async (t: TestContext, sim: CustodySimulation, id: str
       const promoted = sim.ask(id, ({ promote }) => promote(view(), body))
       await Promise.allSettled([promoted, sim.run(2_000)])
       return { id: await promoted }
+    }
+    if (path === '/v1/volumes/forget') {
+      const { volumes } = body as unknown as { volumes: { name: string }[] }
+      const isListed = ({ name }: { name: string }) => volumes.some((each) => each.name === name)
+      sim.on(id, (table) => forgetVolumes(table, view(), isListed))
+      return sim.run(10_000)
     }
     sim.on(id, (table) => updateHostSpec(table, view(), path.slice('/v1/hosts/'.length), body))
     return sim.run(100)

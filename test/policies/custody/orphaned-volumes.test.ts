@@ -71,12 +71,14 @@ describe('after the host of its data is removed, a service', () => {
     await sim.servesOn('h3')
   })
 
-  test('starts empty at once if it has no copy', async () => {
+  test('waits without a copy too, and starts on an import', async () => {
     const sim = await simulateCustody({ db: withData() })
     sim.host('h1').kill()
     sim.ledger.acknowledged.clear()
     await remove(sim)
-    assert.equal(sim.where('db').length, 1)
+    assertWaits(sim, /was on a removed host; import a backup, or accept an empty one/)
+    void sim.importOn('h3', 1n)
+    await sim.servesOn('h3')
   })
 
   test('waits if it was down at the time, as it does after that host has left', async () => {
@@ -176,10 +178,10 @@ describe('if the machine has joined again with a new id and a volume of that nam
     assert.equal(sim.rows('h3') & OLD_ROWS, OLD_ROWS)
   })
 
-  test('starts on that volume at once if it has no copy', async () => {
+  test('does not start on that volume by itself if it has no copy', async () => {
     const sim = await rejoin(withData())
     sim.ledger.acknowledged.clear()
     await remove(sim)
-    assert.deepEqual(sim.where('db'), ['h3'])
+    assertWaits(sim, /accept the one on/)
   })
 })

@@ -16,7 +16,7 @@ const copyName = (sim: CustodySimulation): string =>
 /** Starts h1 from an earlier state of its disk, and resolves to the copy on h2 and its rows. */
 const restoreSnapshot = async (
   sim: CustodySimulation,
-  { hasState = true, waitMs = 60_000 } = {},
+  { hasState = true, waitMs = 60_000, isCutOff = false } = {},
 ) => {
   const [records, rows] = [sim.host('h1').table.all(), sim.rows('h1')]
   await sim.run(30_000)
@@ -25,7 +25,9 @@ const restoreSnapshot = async (
   assert.ok(!includesRows(rows, copy.rows))
   sim.disk('h1').put('data', { rows })
   sim.ledger.acknowledged.clear()
+  if (isCutOff) sim.partition({ side: ['h1'] })
   sim.host('h1').boot(hasState ? records : [])
+  if (isCutOff) await sim.run(60_000).then(() => sim.partition({ side: [] }))
   await sim.run(waitMs)
   return copy
 }
@@ -45,6 +47,13 @@ describe('a service whose host comes back with a disk that is older than its sta
       await sim.servesOn('h2')
       assert.ok(includesRows(sim.rows('h2'), copy.rows))
     })
+
+  test('waits and keeps the copy, although it has reached no host for a minute', async () => {
+    const sim = await simulateCustody({ db })
+    const copy = await restoreSnapshot(sim, { isCutOff: true })
+    assertWaits(sim)
+    assert.equal(sim.rows('h2', copy.name), copy.rows)
+  })
 
   test('still waits after an up and another boot', async () => {
     const sim = await simulateCustody({ db })

@@ -25,8 +25,8 @@ export const describeRemoval = (plan: RemovalPlan, wording: PlanWording): string
       `${wording.replacement} takes its place${labels && `, with the labels ${labels}`}`,
     data && `the cluster gives up these volumes on ${lost.name}: ${data}`,
     effects.length === 0 && !data && 'no service waits for its data',
-    has('empty', 'lose-volume') &&
-      `to restore a volume from a backup, best before the removal: ${wording.serfnode} volume import PROJECT/SERVICE ARCHIVE`,
+    (has('empty', 'lose-volume') || effects.some((each) => each.type === 'wait' && !each.copy)) &&
+      `to restore a volume: ${wording.serfnode} backup restore SERVICE, or ${wording.serfnode} volume import PROJECT/SERVICE ARCHIVE`,
     has('empty') &&
       `a service whose image or project files only ${lost.name} had starts after the next: ${wording.serfnode} up`,
     ...lost.warnings.map((warning) => `note that ${warning}`),
@@ -50,6 +50,8 @@ export const describeEffect = (
     case 'refused':
       return formatAdvice({ text: `${services}: ${effect.reason}`, steps: effect.steps }, serfnode)
     case 'wait':
+      if (!effect.copy)
+        return `${services} has no copy of ${data}, and will wait until you restore a backup; to start it empty instead: ${serfnode} volume forget ${effect.data[0]}`
       return `${services} has a copy, and will wait${effect.copy.services.length > 0 ? '' : ' after its next up'} (${describeCopy(effect.copy, placement)}) until you run: ${promote}`
     case 'empty':
       return `${services} will start elsewhere with empty volumes${isPinned ? ', once a host fits' : ''}${effect.copy ? `; to use the copy instead, first run: ${promote}` : data && `: ${data} has no copy`}`

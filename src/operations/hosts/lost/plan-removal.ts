@@ -7,7 +7,11 @@ import { findNewestCopy, listCopies } from '../../../views/diagnosis/copy-notes.
 import { isHostReporting } from '../../../views/diagnosis/replica-diagnosis.ts'
 import type { HostView, PlacementView, ReplicaView } from '../../../views/placement-view.ts'
 import type { VolumeView } from '../../../views/volume-view.ts'
-import { listServicesWithUnknownData, waitsForCopies } from '../../legacy/host-removal.ts'
+import {
+  listServicesWithUnknownData,
+  waitsForCopies,
+  waitsWithoutCopy,
+} from '../../legacy/host-removal.ts'
 import { listCurrentVolumes } from '../../volumes/current-volumes.ts'
 import {
   type ClusterFacts,
@@ -23,7 +27,7 @@ import {
 export type RemovalEffect = { services: readonly string[]; data: readonly string[] } & (
   | { type: 'promote'; copy: CopyView; afterRemoval?: boolean }
   | { type: 'refused'; copy: CopyView; reason: string; steps: readonly NextStep[] }
-  | { type: 'wait'; copy: CopyView }
+  | { type: 'wait'; copy?: CopyView }
   | { type: 'empty'; copy?: CopyView }
   | { type: 'return'; host: string }
   | { type: 'refill'; member: number; ready: number; needed: number }
@@ -98,7 +102,7 @@ const planCopy = (
   return { type: waitsForCopies(placement, lost) ? 'wait' : 'empty', ...subject }
 }
 
-/** The removal also ends the wait for a volume that was gone before. */
+/** Also a volume that was gone before. */
 const listVolumesOf = (placement: PlacementView, { id }: HostView): VolumeView[] => {
   const current = listCurrentVolumes(placement)
   const missed = (placement.volumes ?? []).filter(
@@ -126,8 +130,10 @@ const planLoss = (volume: VolumeView, placement: PlacementView): RemovalEffect =
       needed,
     }
   }
-  const isNeeded = volume.state !== 'unused' && !isGlobalService(placement, service)
-  return { type: isNeeded ? 'empty' : 'lose-volume', services: [service], data: [volume.name] }
+  const subject = { services: [service], data: [volume.name] }
+  if (isGlobalService(placement, service)) return { type: 'lose-volume', ...subject }
+  if (waitsWithoutCopy(placement)) return { type: 'wait', ...subject }
+  return { type: volume.state === 'unused' ? 'lose-volume' : 'empty', ...subject }
 }
 
 const listPinned = (placement: PlacementView, { id }: HostView): RemovalEffect[] => {
