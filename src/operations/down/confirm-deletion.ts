@@ -6,11 +6,11 @@ import { parseCopyName } from '../../spec/service/volume-copies.ts'
 import { nameOfHost } from '../../views/diagnosis/custody-notes.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import type { OperationContext } from '../context.ts'
-import { canAsk, confirm } from '../streams/confirm.ts'
+import { confirm } from '../streams/confirm.ts'
 import { selectVolumes, type VolumeScope, withRecordedVolumes } from '../volumes/project-volumes.ts'
 
 /**
- * On a terminal, lists what `down -v` deletes from a named cluster, and throws CommandError unless the
+ * Lists what `down -v` deletes from a named cluster, and throws CommandError unless the
  * user agrees. `engines` are by host id.
  */
 export const confirmDeletion = async (
@@ -20,7 +20,7 @@ export const confirmDeletion = async (
   context: OperationContext,
 ): Promise<void> => {
   const cluster = findClusterIdentity(placement.hosts)
-  if (!cluster || !canAsk(context)) return
+  if (!cluster) return
   const recorded = withRecordedVolumes(scope, placement.volumes)
   const perHost = [...engines].map(async ([id, docker]) =>
     selectVolumes(await docker.listVolumes(), recorded).map(({ name }) => {
@@ -32,6 +32,9 @@ export const confirmDeletion = async (
   if (lines.length === 0) return
   for (const line of [`this deletes the data of ${scope.project} for good:`, ...lines])
     context.err.line(printable(line))
-  if (await confirm(`Delete these volumes from the cluster ${cluster.name}?`, context)) return
-  throw new CommandError('failed', 'nothing was stopped or deleted')
+  const answer = await confirm(`Delete these volumes from the cluster ${cluster.name}?`, context)
+  if (answer) return
+  throw new CommandError('failed', 'nothing was stopped or deleted', {
+    ...(answer === undefined && { hint: 'there is no terminal to ask on; to confirm, add: --yes' }),
+  })
 }

@@ -93,6 +93,7 @@ export const downProject = async (
   if (placement && volumes && !flags.yes)
     await confirmDeletion(volumes, placement, connectEngines(docker, host, placement), context)
   const recordChanges = await trackChanges({ name, host }, context)
+  let uncopied: Error | undefined
   if (host) {
     const progress = createProgress(context.err)
     await removeServices(
@@ -103,7 +104,7 @@ export const downProject = async (
     )
     const removal = { project: name, services: names, deleted: volumes }
     if (placement)
-      await takeLastCopies(
+      uncopied = await takeLastCopies(
         { local: host, placement },
         (copy) => needsLastCopy(copy, placement, removal),
         context,
@@ -145,6 +146,7 @@ export const downProject = async (
   } else if (data) {
     context.err.line(`${HOST_NODE} stays until you delete its ${data.join(' and ')}`)
   }
+  if (uncopied) throw uncopied
 }
 
 /** By host id. It takes the view that was checked, so that a host which is lost since then fails the command. */

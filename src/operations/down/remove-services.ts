@@ -18,7 +18,8 @@ export const removeServices = async (
   afterInterrupt?: string,
 ): Promise<void> => {
   if (names?.length === 0) return
-  if (timeoutS !== undefined) await stopProjectServices(project, names ?? [], timeoutS, context)
+  if (timeoutS !== undefined)
+    await stopProjectServices(project, names ?? [], { timeoutS, skipsCopies: true }, context)
   const path = `/v1/projects/${encodeURIComponent(project)}/down` as const
   const selectedStates = async function* () {
     for await (const state of host.follow(path, undefined, { only: names?.join() })) {

@@ -4,6 +4,7 @@ import { connectClusterEngines } from '../../connect/engine/cluster-engines.ts'
 import type { OperationContext } from '../context.ts'
 import { assertNoProblems, createReplicaControl } from '../lifecycle/replica-control.ts'
 import { isAtRest, isRunning, takesRequests } from '../lifecycle/replica-target.ts'
+import type { StopOptions } from '../lifecycle/stop-replicas.ts'
 import { killReplicas, stopReplicas } from '../lifecycle/stop-replicas.ts'
 
 const findStoppable = async (
@@ -24,11 +25,11 @@ const findStoppable = async (
 export const stopProjectServices = async (
   project: string,
   services: readonly string[],
-  timeoutS: number | undefined,
+  options: Pick<StopOptions, 'timeoutS' | 'skipsCopies'>,
   context: OperationContext,
 ): Promise<void> => {
   const { control, targets } = await findStoppable(project, services, context)
-  assertNoProblems(await stopReplicas(control, targets, { timeoutS }))
+  assertNoProblems(await stopReplicas(control, targets, options))
 }
 
 export const killProjectServices = async (

@@ -51,12 +51,13 @@ const copyRemainingData = async (
   const placement = await local.hosts()
   const host = findHostView(placement, name)
   const isOnHost = ({ from }: { from: string }): boolean => from === host.id
-  await takeLastCopies({ local, placement }, isOnHost, context)
+  const uncopied = await takeLastCopies({ local, placement }, isOnHost, context)
   const volumes = listUncopied(placement, host.id)
   if (volumes.length > 0) {
     const note = `only on ${host.name}, without a standby copy: ${listVolumes({ volumes })}; that data is unavailable while ${host.name} is off`
     context.err.line(printable(note))
   }
+  if (uncopied) throw uncopied
   const copied = placement.custody?.standbys.filter(isOnHost).flatMap(({ services }) => services)
   const running = placement.replicas
     .filter((each) => each.host === host.id && each.status?.state === 'running' && !each.run)

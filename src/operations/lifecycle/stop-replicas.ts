@@ -67,16 +67,16 @@ export const stopReplicas = async (
     for (const target of withoutProblems(group, problems)) onDone?.(target)
   }
   const { node: local, placement, context } = control
-  const stopped = withoutProblems(targets, problems).map(({ project, service }) =>
-    toServiceKey(project, service),
+  const stopped = withoutProblems(targets, problems)
+  if (!local || !placement || skipsCopies || !stopped[0]) return problems
+  const keys = stopped.map(({ project, service }) => toServiceKey(project, service))
+  const uncopied = await takeLastCopies(
+    { local, placement },
+    ({ services }) => services.some((key) => keys.includes(key)),
+    context,
   )
-  if (local && placement && !skipsCopies)
-    await takeLastCopies(
-      { local, placement },
-      ({ services }) => services.some((key) => stopped.includes(key)),
-      context,
-    )
-  return problems
+  const { message, hint } = uncopied ?? {}
+  return message ? [...problems, { target: stopped[0], message, ...(hint && { hint }) }] : problems
 }
 
 /** Ends the containers with `end`, and has their hosts keep them stopped. */

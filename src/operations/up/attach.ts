@@ -84,7 +84,7 @@ export const upAttached = async (
     if (prepared.takesOver) await Promise.allSettled([ended])
     if (cause) {
       context.err.line(`${cause}: stopping the services; Ctrl-C kills them`)
-      await stopProjectServices(project.name, stopped, options.timeout, context)
+      await stopProjectServices(project.name, stopped, { timeoutS: options.timeout }, context)
     }
   } finally {
     running.abort()

@@ -5,7 +5,6 @@ import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
-import { warn } from '../../lib/terminal/screen.ts'
 import type { StandbyView } from '../../views/custody-view.ts'
 import { listVolumes, nameOfHost } from '../../views/diagnosis/custody-notes.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
@@ -74,6 +73,30 @@ export const copyNow = async (
   for (const standby of standbys) await requestCopy(cluster, standby, force, context)
 }
 
+/**
+ * Renews the selected copies, each even if another fails. Resolves to the error for those that have failed,
+ * so that the command can finish its other work first. A single host has no copies.
+ */
+export const takeLastCopies = async (
+  cluster: VolumeCluster,
+  isSelected: (standby: CopySeries) => boolean,
+  context: OperationContext,
+): Promise<CommandError | undefined> => {
+  const { placement } = cluster
+  if (placement.hosts.length < 2) return undefined
+  const lines: string[] = []
+  const all = [...listRenewed(placement), ...listUnfinished(placement)]
+  for (const standby of all.filter(isSelected))
+    await requestCopy(cluster, standby, undefined, context).catch((error: unknown) => {
+      context.signal.throwIfAborted()
+      lines.push(
+        `no last copy of ${listVolumes(standby)} was taken, so the latest writes may be only on ${nameOfHost(placement, standby.from)}: ${describeError(error, commandPrefix(context))}`,
+      )
+    })
+  const hint = 'keep that host running; once the cause is fixed, repeat this command'
+  return lines.length > 0 ? new CommandError('failed', lines.join('\n'), { hint }) : undefined
+}
+
 /** Renews the copies of a host's volumes, and throws if one fails. One that no host can take is left out. */
 export const requireLastCopies = async (
   cluster: VolumeCluster,
@@ -83,21 +106,4 @@ export const requireLastCopies = async (
   for (const standby of listRenewed(cluster.placement))
     if (standby.from === hostId && standby.to !== undefined)
       await requestCopy(cluster, standby, undefined, context)
-}
-
-/** A failure is only a warning: the command has done its work, and the data is still on its host. */
-export const takeLastCopies = async (
-  cluster: VolumeCluster,
-  isSelected: (standby: CopySeries) => boolean,
-  context: OperationContext,
-): Promise<void> => {
-  const all = [...listRenewed(cluster.placement), ...listUnfinished(cluster.placement)]
-  for (const standby of all.filter(isSelected)) {
-    await requestCopy(cluster, standby, undefined, context).catch((error: unknown) => {
-      context.signal.throwIfAborted()
-      const host = nameOfHost(cluster.placement, standby.from)
-      const warning = `no last copy of ${listVolumes(standby)} was taken, so the latest writes may be only on ${host}: ${describeError(error, commandPrefix(context))}`
-      warn(context.err, printable(warning))
-    })
-  }
 }

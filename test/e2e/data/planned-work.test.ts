@@ -104,16 +104,13 @@ describe('planned work on three hosts, with PostgreSQL under a writer', { skip: 
     await app.assertServes(h2, 'pg', copiedAt)
   })
 
-  test('stop warns, and volume copy fails, if the host of the copy is off', async () => {
+  test('stop and volume copy fail if the host of the copy is off', async () => {
     await untilMatch(() => run(h2, 'ps'), /shop_pg: standby copy on h3/)
     await app.lab.boot('h1')
     await untilHost('h1', 'up')
     await app.lab.kill('h3')
     await untilMatch(() => run(h2, 'host', 'ls'), /^h3 +unreachable/m)
-    assert.match(
-      await runForMessages(h2, 'stop', 'pg'),
-      /no last copy of shop_pg was taken.*only on h2/,
-    )
+    await assert.rejects(run(h2, 'stop', 'pg'), /no last copy of shop_pg was taken.*only on h2/)
     await assert.rejects(run(h2, 'volume', 'copy', 'pg'), /h3 does not answer/)
   })
 })

@@ -46,13 +46,19 @@ describe('down -v on a named cluster', () => {
     assert.deepEqual([removed, posts, killed], [[], [], []])
   })
 
+  test('refuses without a terminal, and has stopped nothing', async (t) => {
+    const { shown, removed, posts, killed } = await down(t, undefined, { timeout: 0 })
+    assert.match(shown, /shop_data on alpha.*nothing was stopped or deleted/s)
+    assert.deepEqual([removed, posts, killed], [[], [], []])
+  })
+
   test('deletes after a yes', async (t) => {
     assert.ok((await down(t, 'y\n')).removed.includes('shop_data'))
   })
 
   for (const [when, typed, flags, cluster] of [
     ['with --yes', 'n\n', { yes: true }, NAMED],
-    ['without a terminal', undefined, {}, NAMED],
+    ['with --yes and no terminal', undefined, { yes: true }, NAMED],
     ['if the cluster has no name', 'n\n', {}, { labels: {} }],
     ['if there is no volume to delete', 'n\n', { services: ['debug'] }, NAMED],
     ['without -v', 'n\n', { volumes: false }, NAMED],

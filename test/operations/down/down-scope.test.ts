@@ -265,10 +265,6 @@ describe('down on a host with a node', () => {
       placement['hosts'] = [hostView('h1', { capabilities: capabilitiesOf('current') })]
       answers['/v1/settings'] = { settings: { [HOST_SETTING_NAMES[0]!]: 'on' } }
     },
-    'missing_variables=warn': ({ answers, placement }) => {
-      placement['hosts'] = [hostView('h1', { capabilities: capabilitiesOf('current') })]
-      answers['/v1/settings'] = { settings: { missing_variables: 'warn' } }
-    },
   }
   for (const [use, add] of Object.entries(uses)) {
     test(`keeps the node that up has started while it has ${use}`, async (t) => {

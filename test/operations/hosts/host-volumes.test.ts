@@ -69,6 +69,20 @@ describe('host drain', () => {
   })
 })
 
+describe('a last copy that fails', () => {
+  for (const line of ['compose -p shop stop db', 'down -p shop', 'host drain h1'])
+    test(`fails ${line}, which takes it when it is repeated`, async (t) => {
+      const standby = { ...transfer, services: ['shop/db'] }
+      const host = await stockCluster(t, [data], { standbys: [{ ...standby, to: undefined }] })
+      await host.replica('shop/db/1', { isStopped: true })
+      const { code, stderr } = await host.command(line)
+      assert.match(stderr, /error: .*no last copy of shop_data was taken.*only on h1/)
+      assert.equal(code, 1)
+      Object.assign(host.placement['custody']!, { standbys: [standby] })
+      assert.match(await host.succeed(line), /copied shop_data to h2/)
+    })
+})
+
 describe('host rm', () => {
   const stockLostHost = async (...[t, ...rest]: Parameters<typeof stockCluster>) => {
     const host = await stockCluster(t, ...rest)

@@ -90,6 +90,8 @@ describe('the handover of leave', () => {
     routes['/v1/volumes/copy'] = ({ id }) => void copied.push(id)
     await run()
     assert.deepEqual(copied, ['stops'])
+    routes['/v1/volumes/copy'] = () => assert.fail('no space')
+    await assert.rejects(run(), /no last copy of .* was taken/)
   })
 
   test('waits for the transfers from this host that are under way, and no others', async (t) => {

@@ -52,11 +52,12 @@ export const handOver = async (
   }
   const held = listRemaining(await local.hosts()).find((service) => !stopping.includes(service))
   if (held) throw refuse(held)
-  await takeLastCopies(
+  const uncopied = await takeLastCopies(
     { local, placement: await local.hosts() },
     ({ from, services }) => from === self && services.some((service) => stopping.includes(service)),
     context,
   )
+  if (uncopied) throw uncopied
   if (acceptsField(before, 'leaving')) await local.post(hostPath(self), { leaving: true })
 }
 

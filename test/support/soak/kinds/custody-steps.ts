@@ -54,7 +54,7 @@ export const untilProtected = async (scene: Scene): Promise<LabHost> => {
   return untilCopied(scene, 0)
 }
 
-/** Runs a command that must confirm a copy. `stop` and `host drain` only warn if they take none. */
+/** Runs a command that must confirm a copy. */
 export const copyBy = async (scene: Scene, host: LabHost, ...argv: string[]): Promise<void> => {
   const { code, stderr } = await scene.attempt(host, ...argv)
   assertHolds({
