@@ -12,6 +12,7 @@ import { parseReplicaId } from '../../lib/replica-key.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { PORT_PUBLISHER } from '../../runtime/replicas/rollout.ts'
 import type { OperationContext } from '../context.ts'
+import { findPrimaryNumber } from './primary.ts'
 import type { ReplicaContainer } from './replicas.ts'
 
 /** `number` is 0 for a one-off container. */
@@ -103,14 +104,19 @@ export const noContainerError = (
   })
 }
 
-/** The first running container of a service. Throws CommandError `not-found`. */
+/** The primary of a service, or else its first running container. Throws CommandError `not-found`. */
 export const requireRunningContainer = async (
   cluster: ClusterEngines,
   { service, ...selection }: Omit<ContainerSelection, 'services'> & { service: string },
   context: Pick<OperationContext, 'err' | 'signal'>,
 ): Promise<ProjectContainer> => {
-  const all = await listProjectContainers(cluster, { ...selection, services: [service] }, context)
+  const index = selection.index ?? findPrimaryNumber(cluster.placement, selection.project, service)
+  const all = await listProjectContainers(
+    cluster,
+    { ...selection, index, services: [service] },
+    context,
+  )
   const running = all.find(({ isUp }) => isUp)
-  if (!running) throw noContainerError(service, { index: selection.index, isRunning: true })
+  if (!running) throw noContainerError(service, { index, isRunning: true })
   return running
 }

@@ -14,6 +14,7 @@ import { INGRESS_PROJECT } from '../../spec/ingress/system-project.ts'
 import { replicaName, replicaReason } from '../../views/text/replica-labels.ts'
 import type { OperationContext } from '../context.ts'
 import { findProject, type ProjectOptions } from '../project/find-project.ts'
+import { findPrimaryNumber } from './primary.ts'
 
 /** A container of a service. */
 export type ReplicaContainer = {
@@ -155,13 +156,13 @@ export const createServiceResolver = async (
   return (target: string) => requireMatch(known, target, currentProject)
 }
 
-/** The containers on all reachable hosts that `target` names, like `requireMatch`. */
+/** The containers on all reachable hosts that `target` names, like `requireMatch`. A service's name means its primary. */
 export const selectReplicas = async (
   target: string,
-  options: ProjectOptions,
+  options: ProjectOptions & { index?: number | undefined },
   context: OperationContext,
 ): Promise<ReplicaContainer[]> => {
-  const [engines, currentProject] = await Promise.all([
+  const [{ engines, placement }, currentProject] = await Promise.all([
     connectEnginesFromAnyMember(context),
     currentProjectName(options, context),
   ])
@@ -169,7 +170,12 @@ export const selectReplicas = async (
   const candidates = replicas.filter(({ project }) => project === (options.projectName ?? project))
   if (matchReplicas(candidates, target, currentProject).length === 0)
     await assertNotWaiting(target, currentProject, context)
-  return requireMatch(candidates, target, currentProject)
+  const matched = requireMatch(candidates, target, currentProject)
+  const { project = '', service = '' } = matched[0] ?? {}
+  const namesService = [service, toServiceKey(project, service)].includes(target)
+  const index =
+    options.index ?? (namesService ? findPrimaryNumber(placement, project, service) : undefined)
+  return matched.filter(({ number }) => number === (index ?? number))
 }
 
 export const notRunningError = (name: string): CommandError =>

@@ -30,7 +30,7 @@ export const forwardPort = async (
       context,
     )
     // While this project's `db` has no container, the name must not come to mean another project's.
-    projectName = replicas[0]?.project
+    projectName = replicas[0]?.project ?? projectName
     const running = replicas.filter(({ isUp }) => isUp)
     if (running.length === 0) throw notRunningError(service)
     return running.map((replica) => ({

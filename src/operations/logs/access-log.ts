@@ -88,7 +88,7 @@ export const readAccessLog = async (
   context: OperationContext,
 ): Promise<number> => {
   const matches = createNameFilter(names)
-  const engines = await connectEnginesFromAnyMember(context)
+  const { engines } = await connectEnginesFromAnyMember(context)
   const proxies = await listProjectContainers({ engines }, PROXIES, context)
   /** By container: the time of the last line that was read. */
   const positions = new Map<string, string>()

@@ -16,7 +16,7 @@ export const selectPreviousLogs = async (
   range: LogRange,
   context: OperationContext,
 ): Promise<HostedLog[]> => {
-  const engines = await connectEnginesFromAnyMember(context, { needsIdleHosts: true })
+  const { engines } = await connectEnginesFromAnyMember(context, { needsIdleHosts: true })
   const reader = openPreviousLogs(engines, context)
   if (targets.length === 0) return reader.query(range)
   const [listed, deployed, project] = await Promise.all([

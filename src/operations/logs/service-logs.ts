@@ -20,7 +20,7 @@ export const openServiceLogs = async (since: number | undefined, context: Operat
   const list = async (engine: HostEngine) => [
     { ...engine, replicas: await listReplicas(engine.docker) },
   ]
-  const connected = await connectEnginesFromAnyMember(context, {
+  const { engines: connected } = await connectEnginesFromAnyMember(context, {
     needsIdleHosts: since !== undefined,
   })
   const engines = await readEachEngine(connected, list, context)

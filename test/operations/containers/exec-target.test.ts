@@ -22,7 +22,11 @@ describe('exec asks the node for a better container if the first replica here', 
       const id = await host.replica('shop/web/1')
       await host.replica('shop/web/2')
       const asksNode = async (): Promise<boolean> => {
-        await findServiceContainer('shop', { service: 'web' }, host.context())
+        await findServiceContainer(
+          { name: 'shop', project: { name: 'shop', services: { web: {} } } },
+          { service: 'web' },
+          host.context(),
+        )
         return host.requests.length > 0
       }
       assert.equal(await asksNode(), false)

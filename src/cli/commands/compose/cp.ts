@@ -2,6 +2,7 @@ import { connectClusterEngines } from '../../../connect/engine/cluster-engines.t
 import { CommandError } from '../../../lib/command-error.ts'
 import { createProgress } from '../../../lib/terminal/progress.ts'
 import { listContainerStates } from '../../../operations/containers/container-states.ts'
+import { findPrimaryNumber } from '../../../operations/containers/primary.ts'
 import {
   listProjectContainers,
   noContainerError,
@@ -26,7 +27,7 @@ type CpOptions = {
 export const composeCp = defineComposeCommand<CpOptions>({
   summary: 'copy files between containers and this machine',
   description:
-    'Copies from the first container of a service, or into all of them, on any host and whether they run or not. The rules are those of `docker cp`: a folder is copied into an existing folder, and with `FOLDER/.` only its contents are. Files from a container lose their setuid and setgid bits, and devices and named pipes are skipped.',
+    'Copies from the first container of a service, or into all of them, on any host and whether they run or not. A service with a primary means only that. The rules are those of `docker cp`: a folder is copied into an existing folder, and with `FOLDER/.` only its contents are. Files from a container lose their setuid and setgid bits, and devices and named pipes are skipped.',
   arguments: [
     argument('<source>', 'SERVICE:PATH, a local path, or - for a tar archive on stdin'),
     argument('<destination>', 'a local path, - for a tar archive on stdout, or SERVICE:PATH'),
@@ -44,10 +45,11 @@ export const composeCp = defineComposeCommand<CpOptions>({
       'put the contents of a folder into all replicas',
     ],
   ],
-  run: async ({ source, destination, all, archive, followLink, index, ...options }, context) => {
+  run: async ({ source, destination, all, archive, followLink, ...options }, context) => {
     const { service, direction, ...paths } = parseCopyArguments(source, destination)
     const { name } = await resolveProject(options, context, 'compose')
     const cluster = await connectClusterEngines(context)
+    const index = options.index ?? findPrimaryNumber(cluster.placement, name, service)
     const selection = { project: name, services: [service], index, withOneOffs: all }
     const containers = await listProjectContainers(cluster, selection, context)
     const [first] = containers

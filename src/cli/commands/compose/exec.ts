@@ -8,7 +8,7 @@ import { execOptions } from '../../options/exec.ts'
 export const composeExec = defineComposeCommand<ExecFlags & { service: string }>({
   summary: 'run a command in a running container',
   description:
-    "Uses the running replica with the lowest number, on any host, and exits with the command's code.",
+    "Uses the primary, or else the running replica with the lowest number, on any host, and exits with the command's code.",
   arguments: [
     argument('<service>', 'the service'),
     argument('<command...>', 'the command with its arguments'),
@@ -21,7 +21,7 @@ export const composeExec = defineComposeCommand<ExecFlags & { service: string }>
   passThrough: true,
   run: async (options, context) => {
     const { name, project } = await resolveProject(options, context, 'compose')
-    const container = await findServiceContainer(name, options, context)
+    const container = await findServiceContainer({ name, project }, options, context)
     return execInContainer(container, options, project?.source.variables ?? context.env, context)
   },
 })
