@@ -119,3 +119,5 @@ const signalName = (number: number): string | undefined =>
 /** When the latest run began, in Unix ms. The engine may date the exit of a very short run before its start. */
 export const runStartOf = ({ State }: Pick<ContainerInspect, 'State'>): number =>
   parseEngineTime(State.Running ? State.StartedAt : State.FinishedAt)
+
+export const SIGKILL_EXIT_CODE = 137

@@ -4,8 +4,11 @@
 import { isDeepStrictEqual } from 'node:util'
 import { stableHash } from '../lib/hash.ts'
 import type { ServiceSpec } from '../spec/service/service-spec.ts'
+import { isJob } from '../spec/service/service-spec.ts'
+import { isNeverRetried } from '../spec/task/status.ts'
 import { withCapabilityConstraints } from '../spec/versions/capabilities.ts'
 import { withChangedCopies } from './mounted-paths.ts'
+import type { Slot } from './slots.ts'
 import type { ServiceRecord } from './state.ts'
 import type { ClusterView } from './view.ts'
 
@@ -24,11 +27,20 @@ export const resolveUpdate = (
   options: UpdateOptions,
 ): ServiceSpec => {
   const current = state.services.get(serviceKey)
-  const spec = resolveSpec(requested, current, options)
-  const hostIds = slots
-    .filter((slot) => slot.serviceKey === serviceKey)
-    .flatMap(({ claimants }) => claimants.map(({ host }) => host))
+  const own = slots.filter((slot) => slot.serviceKey === serviceKey)
+  const resolved = resolveSpec(requested, current, options)
+  const spec =
+    resolved.restart.kills_only && own.some(isSupervisedWorker)
+      ? { ...resolved, restart: { policy: 'on-failure' as const } }
+      : resolved
+  const hostIds = own.flatMap(({ claimants }) => claimants.map(({ host }) => host))
   return withChangedCopies(spec, [current?.spec, current?.rollbackTarget], hostIds)
+}
+
+/** It is restarted so far, and keeps running. So it is no script, whatever its file leaves open. */
+const isSupervisedWorker = ({ service: { spec }, owner }: Slot): boolean => {
+  const { state, crash_loop } = owner?.claim.report?.status ?? {}
+  return !isNeverRetried(spec.restart) && !isJob(spec) && state === 'running' && !crash_loop
 }
 
 export const resolveSpec = (
@@ -65,6 +77,7 @@ const keepContainers = (
     schedule,
     standby,
     replace_timeout,
+    reachable_from,
   }: ServiceSpec,
 ): ServiceSpec => ({
   ...stored,
@@ -72,6 +85,7 @@ const keepContainers = (
   needs,
   restart,
   ...(replace_timeout !== undefined && { replace_timeout }),
+  ...(reachable_from && { reachable_from }),
   ...(no_start && { no_start }),
   ...(autoscale && !stored.placement.has_data && { autoscale }),
   ...(standby && { standby }),

@@ -44,6 +44,8 @@ export type HealthCheck = {
 export type RestartPolicy = {
   policy: 'always' | 'unless-stopped' | 'on-failure' | 'no'
   times?: number
+  /** With `on-failure`: it may be a script, so only a kill from outside counts. An older host ignores this. */
+  kills_only?: true
 }
 
 /** Restart a child that has been unhealthy for `after` ms, at most `times` times in a row. */

@@ -3,7 +3,7 @@
 import * as v from 'valibot'
 import { FiniteNumberSchema } from '../../lib/json-schemas.ts'
 import { readStateFile, salvageEntries, writeStateFile } from '../../lib/state-file.ts'
-import { type FinalState, isFinalState } from '../../spec/task/status.ts'
+import { type FinalState, isFinalState, isNeverRetried } from '../../spec/task/status.ts'
 import type { TaskSet } from './memory.ts'
 import type { PlannedTask } from './plan-types.ts'
 import { type FinalStates, isCompletion } from './restart-policy.ts'
@@ -57,7 +57,7 @@ export const inferFinalStates = ({ tasks, containers }: TaskSet): FinalStates =>
       const restart = tasks.find((task) => task.id === taskId)?.restart
       if (!restart || status !== 'exited') return []
       const isDone = isCompletion(restart, exitCode)
-      if (!isDone && (restart.policy !== 'no' || exitCode > MAX_OWN_EXIT_CODE)) return []
+      if (!isDone && (!isNeverRetried(restart) || exitCode > MAX_OWN_EXIT_CODE)) return []
       return [[id, { state: isDone ? 'done' : 'failed', finishedAt }] as const]
     }),
   )

@@ -9,6 +9,8 @@ export type HealthHistory = {
   since: number
   /** Consecutive restarts for being unhealthy. */
   restarts: number
+  /** In the current run. Until then it may be recovering, and a restart would make it begin again. */
+  wasHealthy?: boolean
 }
 
 /** The wait doubles with each restart. After `times` restarts the container is left as it is. */
@@ -16,7 +18,9 @@ export const unhealthyRestartAt = (
   health: HealthHistory | undefined,
   { after, times }: UnhealthyRestarts,
 ): number =>
-  health?.status === 'unhealthy' && health.restarts < times
+  health?.status === 'unhealthy' &&
+  (health.wasHealthy || health.restarts > 0) &&
+  health.restarts < times
     ? health.since + after * 2 ** health.restarts
     : Number.POSITIVE_INFINITY
 
@@ -47,5 +51,6 @@ export const updateHealthHistory = (
     status,
     since: previous ? now : adoptedSince,
     restarts: status === 'healthy' ? 0 : (previous?.restarts ?? 0),
+    wasHealthy: status === 'healthy' || previous?.wasHealthy === true,
   }
 }

@@ -1,7 +1,9 @@
 // Whether an exited container is started again. The wait before a restart is in task-history.ts.
+
 import type { FinalState } from '../../spec/task/status.ts'
 import type { RestartPolicy } from '../../spec/types.ts'
 import type { ObservedContainer } from '../observed-container.ts'
+import { SIGKILL_EXIT_CODE } from '../observed-container.ts'
 import type { ManualAction } from './manual-actions.ts'
 import type { TrackedTask } from './tracked-task.ts'
 
@@ -30,7 +32,7 @@ export const findFinalState = (
     history,
     namespaceLoss,
   }: Pick<TrackedTask, 'task' | 'history' | 'namespaceLoss'>,
-  { id, status, exitCode, finishedAt }: ObservedContainer,
+  { id, status, exitCode, oom, finishedAt }: ObservedContainer,
   { downtimeEndedAt, manualActions, finalStates }: ExitContext,
 ): FinalState | undefined => {
   if (status !== 'exited') return undefined
@@ -39,6 +41,7 @@ export const findFinalState = (
   if (saved?.finishedAt === finishedAt) return saved.state
   if (finishedAt <= downtimeEndedAt || namespaceLoss) return undefined
   if (isCompletion(restart, exitCode)) return 'done'
+  if (restart.kills_only && (oom || exitCode !== SIGKILL_EXIT_CODE)) return 'failed'
   return isOutOfRetries(restart, history.failures) ? 'failed' : undefined
 }
 

@@ -1,7 +1,8 @@
 // A container may join the namespaces of another task's container, their owner. Each start of the
 // owner creates new namespaces, and leaves the joiner behind in the old ones. Pure.
+
 import { joinedContainers } from '../labels.ts'
-import { isUp, type ObservedContainer } from '../observed-container.ts'
+import { isUp, type ObservedContainer, SIGKILL_EXIT_CODE } from '../observed-container.ts'
 import type { Task } from './task.ts'
 
 /**
@@ -14,7 +15,6 @@ export type NamespaceLoss = 'gone' | 'renewed' | 'uncertain'
 
 /** When a PID namespace ends, the engine reports the exit of its joiners before that of its owner. */
 export const OWNER_EXIT_LAG_MS = 3_000
-const SIGKILL_EXIT_CODE = 137
 
 export const findNamespaceLoss = (
   task: Task,

@@ -89,7 +89,15 @@ export const recordRunning = (
     return isStable ? { ...current, failures: 0, delayMs: 0 } : current
   }
   const settleMs = history.isStartRequested ? clamp(history.delayMs, MIN_SETTLE_MS, STABLE_MS) : 0
-  return { ...recordStart(history), run: { key, since: now, upAt: now + settleMs } }
+  const health = history.health && {
+    ...history.health,
+    wasHealthy: history.health.status === 'healthy',
+  }
+  return {
+    ...recordStart(history),
+    ...(health && { health }),
+    run: { key, since: now, upAt: now + settleMs },
+  }
 }
 
 /** When the current run will have ended the streak of crashes. Infinity without one of the two. */
@@ -103,7 +111,8 @@ export const recordVersion = (
 ): TaskHistory => {
   if (history.specHash === specHash) return history
   if (history.specHash === undefined) return { ...history, specHash }
-  return { ...history, specHash, restarts: 0, crashes: undefined, isNewVersion: true }
+  const { health: _, ...rest } = history
+  return { ...rest, specHash, restarts: 0, crashes: undefined, isNewVersion: true }
 }
 
 const recordHealth = (
@@ -122,7 +131,11 @@ export const recordProbeSuccess = (
   container: Pick<ObservedContainer, 'id' | 'startedAt'>,
 ): TaskHistory =>
   history.run?.key === runKey(container)
-    ? { ...history, run: { ...history.run, hasPassedProbe: true } }
+    ? {
+        ...history,
+        run: { ...history.run, hasPassedProbe: true },
+        ...(history.health && { health: { ...history.health, wasHealthy: true } }),
+      }
     : history
 
 /** An exit is a failure unless the node's downtime or a manual stop caused it. */

@@ -2,6 +2,7 @@
 // show it and as hosts send it to each other. The field names are part of those formats.
 import * as v from 'valibot'
 import type { InferReadonly } from '../../lib/described-schemas.ts'
+import type { RestartPolicy } from '../types.ts'
 
 const TASK_STATES = [
   'waiting',
@@ -131,3 +132,7 @@ export const TolerantTaskStatusSchema = v.looseObject({
   health: v.optional(v.looseObject({ ...healthEntries, status: v.string(), since: v.string() })),
   next_try: v.optional(v.string()),
 })
+
+/** Whether an exit with an error of its own is the end of the task. */
+export const isNeverRetried = ({ policy, kills_only }: RestartPolicy): boolean =>
+  policy === 'no' || kills_only === true

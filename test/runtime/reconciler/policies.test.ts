@@ -61,10 +61,23 @@ describe('restart, health and pull policies', () => {
       'a child that has been unhealthy for too long is restarted',
       child('a', {
         containers: [container('a')],
-        history: { ...started, run: RUN, health: { status: 'unhealthy', since: 0, restarts: 0 } },
+        history: {
+          ...started,
+          run: RUN,
+          health: { status: 'unhealthy', since: 0, restarts: 0, wasHealthy: true },
+        },
       }),
       {},
       'a starting restart-unhealthy',
+    ],
+    [
+      'a child that has not been healthy since its start is left to recover',
+      child('a', {
+        containers: [container('a')],
+        history: { ...started, run: RUN, health: { status: 'unhealthy', since: 0, restarts: 0 } },
+      }),
+      {},
+      'a running',
     ],
     [
       'an unhealthy child that has used up its restarts is left running',

@@ -26,7 +26,7 @@ test('a job is retried only if the file says so, and other services keep their d
     times: 2,
   })
   assert.deepEqual(specsOf({ restart: 'always' }).migrate.restart, { policy: 'on-failure' })
-  assert.deepEqual(specsOf({}, STARTED).migrate.restart, { policy: 'on-failure' })
+  assert.deepEqual(specsOf({}, STARTED).migrate.restart, { policy: 'on-failure', kills_only: true })
 })
 
 test('depends_on changes no version', () => {

@@ -1,8 +1,15 @@
 // The outcome of a replica that has ended for good or was stopped. It outlives the container, and
 // keeps the reconciler from creating or starting another one. Pure.
+
 import * as v from 'valibot'
 import type { FinalState } from '../../../spec/task/status.ts'
-import { exitReason, isUp, type ObservedContainer } from '../../observed-container.ts'
+import { isNeverRetried } from '../../../spec/task/status.ts'
+import {
+  exitReason,
+  isUp,
+  type ObservedContainer,
+  SIGKILL_EXIT_CODE,
+} from '../../observed-container.ts'
 import type { ExitEvent } from '../../reconciler/exit-events.ts'
 import type { PlannedTask } from '../../reconciler/plan-types.ts'
 import { isCompletion } from '../../reconciler/restart-policy.ts'
@@ -48,7 +55,6 @@ export type ReplicaFacts = {
 const STOPPED_REASON = 'stopped manually'
 const CREATED_REASON = 'created, not started'
 /** `docker rm --force` ends a running container with SIGKILL. */
-const SIGKILL_EXIT_CODE = 137
 
 /** The outcome that holds for the next pass. Returns `previous` itself if nothing has changed. */
 export const nextOutcome = (
@@ -97,7 +103,7 @@ const endedUnobserved = (facts: ReplicaFacts): Outcome | undefined => {
   const { restart } = replica.spec
   if (isCompletion(restart, container.exitCode))
     return createOutcome('done', replica, container, now)
-  return restart.policy === 'no' ? createOutcome('failed', replica, container, now) : undefined
+  return isNeverRetried(restart) ? createOutcome('failed', replica, container, now) : undefined
 }
 
 /** The last container as it was when it exited, according to the engine's events. */

@@ -15,7 +15,14 @@ import { STOPPING } from './stopping.ts'
 const STEPS = [...ATTACHED, ...DETACHED, ...ONE_OFF, ...STOPPING].flatMap(listSteps)
 
 /** Compose has no such flags. It has `--yes` only for `up`. */
-const OWN_FLAGS = ['--json', '--take-over', '--allow-new-folders', '--allow-outage']
+const OWN_FLAGS = [
+  '--json',
+  '--take-over',
+  '--allow-new-folders',
+  '--allow-new-volumes',
+  '--allow-empty',
+  '--allow-outage',
+]
 
 /** Each as it is written, and in its long form. */
 const listUsedFlags = async (command: string): Promise<string[]> => {
