@@ -16,7 +16,13 @@ import {
   type ServiceSpec,
 } from '../spec/service/service-spec.ts'
 import { canRollBack, withNetworks } from './addresses/plan-edits.ts'
-import { withoutRollbackTarget, wouldBypassOwner, wouldLeaveVolume } from './automatic-rollback.ts'
+import {
+  withoutRollbackTarget,
+  wouldBypassOwner,
+  wouldLeaveVolume,
+  wouldRunAgain,
+  wouldRunOnNewerData,
+} from './automatic-rollback.ts'
 import { checkConversions, recordSwitches } from './custody/conversions.ts'
 import { recordProtection } from './custody/protection.ts'
 import { checkDataLoss } from './data-locality.ts'
@@ -79,8 +85,12 @@ export const planProject = (
       findPathHome(resolved, view.state) ?? view.self,
       view,
     )
+    const current = view.state.services.get(serviceKey)
+    const slots = view.slots.filter((slot) => slot.serviceKey === serviceKey)
     const mayRollBack =
       options.rollback !== false &&
+      !wouldRunAgain(slots) &&
+      !(current && wouldRunOnNewerData(current, slots)) &&
       !wouldBypassOwner(service) &&
       !wouldLeaveVolume(serviceKey, service, view.state)
     return [serviceKey, mayRollBack ? service : withoutRollbackTarget(service)]

@@ -4,8 +4,11 @@
 import { siblingServiceKey } from '../lib/replica-key.ts'
 import type { ReplicaFailure } from '../runtime/replicas/replica-report.ts'
 import { isJob } from '../spec/service/service-spec.ts'
-import { withoutRollbackTarget } from './automatic-rollback.ts'
-import { withStandbyOf } from './custody/protection.ts'
+import {
+  withCurrentSettings,
+  withoutRollbackTarget,
+  wouldRunOnNewerData,
+} from './automatic-rollback.ts'
 import { findGroupProgress } from './groups/group-rollout.ts'
 import { hasFailed } from './jobs/run-status.ts'
 import { withoutSparedMembers } from './members/ready-members.ts'
@@ -56,6 +59,8 @@ export const advanceRollouts = (view: ClusterView): ServiceAmendment[] => {
       return group.isPending ? [] : { serviceKey, record: completeRollout(service), weight: 1 }
     }
     const failure = findFailure({ serviceKey, service }, slots) ?? group.failure
+    if (failure && wouldRunOnNewerData(service, slots))
+      return { serviceKey, record: haltRollout(service), weight: 2 }
     const record = failure && rollBack(service, failure)
     return record ? { serviceKey, record, weight: 2 } : []
   })
@@ -115,9 +120,14 @@ const findFailedJob = (
 export const findFailedReplica = (service: ServiceRecord, slots: readonly Slot[]) =>
   slots.map(({ owner }) => currentFailure({ owner, service })).find(Boolean)
 
-const completeRollout = (service: ServiceRecord): ServiceRecord => ({
+/** The failed replica is retried, and the others keep their version. */
+const haltRollout = (service: ServiceRecord): ServiceRecord => ({
   ...withoutRollbackTarget(service),
   versionVector: service.versionVector,
+})
+
+const completeRollout = (service: ServiceRecord): ServiceRecord => ({
+  ...haltRollout(service),
   converged: true,
 })
 
@@ -127,7 +137,10 @@ const rollBack = (service: ServiceRecord, failure: ReplicaFailure): ServiceRecor
   return (
     rollbackTarget && {
       ...rest,
-      spec: { ...withStandbyOf(service.spec, rollbackTarget), replicas: service.spec.replicas },
+      spec: {
+        ...withCurrentSettings(service.spec, rollbackTarget),
+        replicas: service.spec.replicas,
+      },
       home: rollbackHome,
       converged: true,
       rolloutFailure: failure,

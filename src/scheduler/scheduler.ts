@@ -23,7 +23,6 @@ import { advanceRejections } from './health/rejections.ts'
 import { isRemovedHost, isRemovedMember, withoutCluster } from './host-removal.ts'
 import { advanceRunLogs } from './jobs/run-log.ts'
 import { withRunOutcomes } from './jobs/run-reports.ts'
-import { markEarlierCluster } from './legacy/earlier-cluster.ts'
 import { createLivenessTracker, type ObservedMember } from './liveness.ts'
 import { findLostEdits } from './lost-edits.ts'
 import { withStopRequests } from './members/planned-stops.ts'
@@ -75,7 +74,6 @@ export const createScheduler = ({ self, table, hasPeer }: SchedulerOptions) => {
   const trackFencing = createFencingTracker()
   const settleTimers = createSettleTimers()
   let lastState = decodeState()
-  markEarlierCluster(table, lastState)
   const trackVolumes = createVolumeTracker(lastState, self)
   const savedClaims = lastState.hosts.get(self)?.claims ?? {}
   let dataUsedAt = lastState.hosts.get(self)?.dataUsedAt ?? {}

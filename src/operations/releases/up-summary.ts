@@ -2,6 +2,7 @@
 
 import { toServiceKey } from '../../lib/replica-key.ts'
 import type { NewRelease } from '../../scheduler/releases/new-release.ts'
+import { writesData } from '../../spec/service/service-spec.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import { lacksSomeHosts } from '../project/outcome.ts'
 import type { Specs } from '../up/adjust-specs.ts'
@@ -55,6 +56,24 @@ export const adviseAfterRollback = ({ released, services }: FinishedUp, command 
     ...(keys.length > 0 ? [`to roll back: ${command} rollback ${keys.join(' ')}`] : []),
   ]
 }
+
+/** The hosts do not start the old image on data that the new one may have converted. */
+export const adviseOfNewerData = (
+  { released, services, specs }: FinishedUp,
+  command = 'serfnode',
+): string[] =>
+  released.flatMap((release) => {
+    const { service: name } = release
+    const [view, spec] = [services.find((each) => each.name === name), specs[name]]
+    if (!view?.previous || !spec || !writesData(spec)) return []
+    return findEnding(release, services) === 'has failed'
+      ? [
+          `${name} is not rolled back, because the new release may have converted its data`,
+          'to go on: fix the cause, and run up again',
+          `to go back: restore its data, unless the old release can read it, and run: ${command} rollback ${toServiceKey(view.project, name)}`,
+        ]
+      : []
+  })
 
 /** A release that waits is still deployed later, which an error alone would not suggest. */
 export const adviseOfWaiting = ({ released, services }: FinishedUp): string[] => {

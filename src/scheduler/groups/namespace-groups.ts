@@ -3,7 +3,7 @@
 
 import { siblingServiceKey, splitServiceKey } from '../../lib/replica-key.ts'
 import { namespaceOwners } from '../../spec/service/namespaces.ts'
-import { needsQuorum } from '../../spec/service/service-spec.ts'
+import { bindsOthersToQuorum, needsQuorum } from '../../spec/service/service-spec.ts'
 import { checkConstraints } from '../filters.ts'
 import type { ClusterState, ServiceRecord } from '../state.ts'
 
@@ -69,7 +69,8 @@ export const isHeldByData = (replica: Grouped): boolean =>
   servicesOf(replica).some(({ spec }) => spec.placement.has_data)
 
 export const isBoundByQuorum = (replica: Grouped): boolean =>
-  servicesOf(replica).some(({ spec }) => needsQuorum(spec))
+  needsQuorum(replica.service.spec) ||
+  servicesOf(replica).some(({ spec }) => bindsOthersToQuorum(spec))
 
 /** Like `checkConstraints`, for the replica's service and for the rest of its group. */
 export const checkGroupConstraints = (

@@ -12,6 +12,7 @@ import { placeReplicas } from '../choose-host.ts'
 import { withProtection } from '../custody/protection.ts'
 import { planProject } from '../desired-state.ts'
 import { listUnmetPlacements } from '../held-by-data.ts'
+import { isOpenToAll, listCallers } from '../legacy/open-services.ts'
 import { resolveSpec, type UpdateOptions } from '../recreate.ts'
 import { isWithoutHost, type Slot } from '../slots.ts'
 import { type ClusterState, type ServiceEdit, volumeKey } from '../state.ts'
@@ -39,6 +40,8 @@ export type ServicePreview = {
   replicas: { from: number; to: number }
   /** For a job: whether it gets a new run. */
   runs?: boolean
+  /** Present if it is open to all so far: the projects that have its name in their settings. */
+  callers?: readonly string[]
   /** Why a replica would get no host. */
   problem?: string
   steps?: Slot['steps']
@@ -148,6 +151,10 @@ const previewService = (
       ? { from: deployed?.spec.replicas ?? 0, to: spec.replicas }
       : { from: slotsIn(before).length, to: slotsIn(after).length },
     ...(run && !spec.schedule && { runs: run.id !== deployed?.run?.id && !spec.no_start }),
+    ...(deployed &&
+      isOpenToAll(deployed.spec) && {
+        callers: listCallers(serviceKey, deployed.spec, before.state),
+      }),
     ...(problem !== undefined && { problem }),
     ...(steps && { steps }),
     ...(misplaced.length > 0 && { misplaced }),
@@ -186,6 +193,7 @@ const schedulingSettings = (spec: ServiceSpec): Record<string, unknown> => {
     'deploy.placement': [constraints.filter((each) => !constraintCapability(each)), most_per_host],
     'deploy.resources': [memory, cpus],
     on_cut: is_once,
+    reachable_from: spec.reachable_from ?? [],
     schedule: spec.schedule,
     autoscale: spec.autoscale,
     standby: spec.standby,

@@ -1,9 +1,12 @@
 // A user's rollbacks. Each validates first, and throws SchedulerError or AddressError before it writes.
+
 import type { Table } from '../../cluster/store/table.ts'
 import { projectOfKey, toServiceKey } from '../../lib/replica-key.ts'
+import { findBypassedRoute } from '../../spec/ingress/bypasses.ts'
+import { routeUrl } from '../../spec/ingress/routes.ts'
 import { findScalingObstacle, isJob } from '../../spec/service/service-spec.ts'
 import { withNetworks } from '../addresses/plan-edits.ts'
-import { withStandbyOf } from '../custody/protection.ts'
+import { withCurrentSettings } from '../automatic-rollback.ts'
 import {
   assertNoPortConflict,
   planUpdate,
@@ -79,8 +82,15 @@ const planRollbackEdit = (
   const target = findRollbackTarget(serviceKey, current, view.state, release)
   if ('obstacle' in target)
     throw new SchedulerError('conflict', target.obstacle, { steps: target.steps })
-  const [spec, { home }] = [withStandbyOf(current.spec, target.spec), target]
+  const [spec, { home }] = [withCurrentSettings(current.spec, target.spec), target]
   if (spec.version !== (expectedVersion ?? spec.version)) throw changedMeanwhile(serviceKey)
+  const bypassed = findBypassedRoute(spec, view.state.routes?.get(serviceKey)?.routes ?? [])
+  if (bypassed)
+    throw new SchedulerError(
+      'conflict',
+      `that release of ${serviceKey} publishes port ${bypassed.port}, past the guard of ${routeUrl(bypassed)}`,
+      { steps: [{ text: 'name its image in the file instead, and run', command: 'serfnode up' }] },
+    )
   const replicas = findScalingObstacle(spec) ? spec.replicas : current.spec.replicas
   // The paths in that version refer to the host where it was deployed.
   const planned = planUpdate(serviceKey, { ...spec, replicas }, home, view)

@@ -44,7 +44,6 @@ describe('--dry-run', () => {
       project: 'shop',
       starts_node: false,
       images: [{ image: 'app', action: 'build' }],
-      missing_variables: [],
       networks: [],
       volumes: [],
       services: toServicePlans(services, {

@@ -5,6 +5,7 @@ import { findServiceFailure } from '../../../src/operations/project/outcome.ts'
 import { planRollback } from '../../../src/operations/releases/plan-rollback.ts'
 import {
   adviseAfterRollback,
+  adviseOfNewerData,
   adviseOfWaiting,
   summarizeUp,
 } from '../../../src/operations/releases/up-summary.ts'
@@ -75,6 +76,24 @@ describe('a finished up', () => {
     assert.deepEqual(summarizeUp({ ...finished, services }), [
       'release 2 of web was replaced by another command',
     ])
+  })
+
+  test('names both ways on if a failed release has run on data', () => {
+    const sim = createSimulation(1)
+    const placement = { ...DEFAULT_PLACEMENT, has_data: true, volumes: ['shop_data'] }
+    const db = (spec: ServiceSpec) => ({
+      ...spec,
+      in_place: true,
+      placement,
+      image_mark: spec.version,
+    })
+    const first = finishUp(sim, { db: db(version('a')), web: version('a') })
+    assert.deepEqual(adviseOfNewerData(first), [])
+    const finished = finishUp(sim, { db: db(broken('b')), web: broken('b') }, 10_000)
+    assert.match(
+      `${adviseOfNewerData(finished)}`,
+      /^db is not rolled back.*to go on: .*to go back: .*serfnode rollback shop\/db$/,
+    )
   })
 
   test('says which services were not rolled back with another, and how to do that', () => {

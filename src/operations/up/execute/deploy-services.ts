@@ -1,4 +1,5 @@
 // The second half of executing a plan: stores the specs, and waits for the services.
+
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { localRegistryLogins } from '../../../connect/engine/connect.ts'
 import type { CommandError } from '../../../lib/command-error.ts'
@@ -17,7 +18,12 @@ import {
   warnOfMisplacement,
 } from '../../project/outcome.ts'
 import { describeDeploySource } from '../../releases/deploy-source.ts'
-import { adviseAfterRollback, adviseOfWaiting, summarizeUp } from '../../releases/up-summary.ts'
+import {
+  adviseAfterRollback,
+  adviseOfNewerData,
+  adviseOfWaiting,
+  summarizeUp,
+} from '../../releases/up-summary.ts'
 import { type ApplyOptions, applySpecs } from './apply-specs.ts'
 import type { PreparedUp } from './prepare-hosts.ts'
 import { describeProtectionChanges } from './protection-changes.ts'
@@ -83,6 +89,7 @@ const storeAndAwait = async (
   warnOfCrashLoops(requested, context.err, command)
   const advice = finished && [
     ...adviseAfterRollback(finished, command),
+    ...adviseOfNewerData(finished, command),
     ...adviseOfWaiting(finished),
   ]
   const failure =
