@@ -1,6 +1,8 @@
 // @test tier=fast
+
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { updateHostSpec } from '../../src/scheduler/host-spec.ts'
 import { isSyncing } from '../../src/scheduler/view.ts'
 import type { ServiceSpec } from '../../src/spec/service/service-spec.ts'
 import { otherThan } from '../scheduler/health/fixtures.ts'
@@ -18,7 +20,7 @@ import {
 
 const SEEDS = 3
 const MODES = [
-  ['by default', {}],
+  ['with on_cut: both', {}],
   ['with on_cut: majority', MAJORITY],
 ] as const
 
@@ -146,7 +148,7 @@ describe('in a partition', () => {
     return sim
   }
 
-  test('both sides run the job by default, and one is stopped when it ends', () => {
+  test('both sides run the job with on_cut: both, and one is stopped when it ends', () => {
     for (const seed of seeds(3)) {
       const sim = cutOffAt(59, SLOW, seed)
       sim.until(90)
@@ -174,6 +176,27 @@ describe('in a partition', () => {
     sim.partition({ side: ['h1'] })
     sim.until(75)
     assert.deepEqual(sim.planned(), [10, 20, 30, 40, 50, 60, 70])
+  })
+
+  test('two hosts never both run a time, whenever they are cut off and whichever had the job', () => {
+    for (const seed of seeds(12)) {
+      const sim = simulateSchedule(scheduled(EVERY_10_S, MAJORITY), { hosts: 2, seed })
+      sim.until(12)
+      for (let round = 0; round < 3; round++) {
+        const drain = (drained: boolean, id: string) =>
+          sim.on(id, (table, view) => updateHostSpec(table, view, id, { drained }))
+        const { id } = sim.lastHost()
+        drain(true, id)
+        sim.run(12_000 * sim.random())
+        drain(false, id)
+        sim.partition({ side: ['h1'] })
+        sim.run(50_000 * sim.random())
+        sim.partition({ side: [] })
+        sim.run(15_000)
+      }
+      assert.deepEqual({ seed, repeated: repeated(sim) }, { seed, repeated: [] })
+      assert.ok(sim.runs().length > 3)
+    }
   })
 
   /** The side without the job's host has just got the right to take over when one host changes sides. */

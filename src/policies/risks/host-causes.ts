@@ -9,7 +9,7 @@ import { checkPaths } from '../../scheduler/mounted-paths.ts'
 import { computeLoads } from '../../scheduler/scoring.ts'
 import type { HostRecord, ServiceRecord } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
-import { needsQuorum, type PlacementConstraint } from '../../spec/service/service-spec.ts'
+import { bindsOthersToQuorum, type PlacementConstraint } from '../../spec/service/service-spec.ts'
 import { constraintCapability, selectsHosts } from '../../spec/versions/capabilities.ts'
 import type { RiskCause, StrandedUnit } from './cause.ts'
 import { findResourceCauses } from './resource-causes.ts'
@@ -32,7 +32,7 @@ export const findHostCauses = (
     })
     .sort((a, b) => a.length - b.length)
   const lacksQuorum =
-    quorumMargin(liveness) <= 0 && listSpecs(state, unit.serviceKeys).some(needsQuorum)
+    quorumMargin(liveness) <= 0 && listSpecs(state, unit.serviceKeys).some(bindsOthersToQuorum)
   return lacksQuorum ? [...fewest, { code: 'quorum' }] : fewest
 }
 

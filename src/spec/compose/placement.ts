@@ -17,9 +17,10 @@ export const partitionPolicy = (
   project: ComposeProject,
   service: ComposeService,
 ): 'both' | 'majority' => {
-  const { on_cut, members } = service['x-serfnode'] ?? {}
+  const { on_cut, members, schedule } = service['x-serfnode'] ?? {}
   // Members find their own majority.
-  return on_cut ?? (members ? undefined : project['x-serfnode']?.on_cut) ?? 'both'
+  const inherited = members ? undefined : project['x-serfnode']?.on_cut
+  return on_cut ?? inherited ?? (schedule ? 'majority' : 'both')
 }
 
 type PlacementInputs = {
