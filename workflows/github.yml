@@ -10,16 +10,21 @@
 #   secret    PRODUCTION_SSH_KEY  another one. It is root on your hosts, and any branch can read a secret of
 #                                 the repository: put it into the environment `production`, and limit
 #                                 that to the default branch
+#
+# A private repository on the free plan has no environments. Make that key a secret of the repository
+# there, and remove the line `environment`. Whoever may push a branch is then root on production, so let
+# others work in forks.
 name: serfnode
 
 on:
   push:
     branches: [main, master]
   pull_request:
-  # Unlike pull_request, this also runs for a pull request with conflicts. It has the secrets even
-  # for a fork, so its job must never check out code.
-  pull_request_target:
-    types: [closed]
+    types: [opened, synchronize, reopened, closed]
+  # Closing a pull request that has conflicts starts no workflow, so its preview goes at night.
+  schedule:
+    - cron: "17 4 * * *"
+  workflow_dispatch:
 
 permissions:
   contents: read
@@ -78,7 +83,8 @@ jobs:
   preview:
     # Never for a fork: a Compose file can take over its hosts. Dependabot gets no secrets.
     if: >-
-      github.event_name == 'pull_request' && vars.STAGING_HOSTS != '' &&
+      github.event_name == 'pull_request' && github.event.action != 'closed' &&
+      vars.STAGING_HOSTS != '' &&
       github.event.pull_request.head.repo.full_name == github.repository &&
       github.actor != 'dependabot[bot]'
     runs-on: ubuntu-24.04
@@ -110,8 +116,10 @@ jobs:
 
   remove-preview:
     if: >-
-      github.event_name == 'pull_request_target' && vars.STAGING_HOSTS != '' &&
-      github.event.pull_request.head.repo.full_name == github.repository
+      github.event_name == 'pull_request' && github.event.action == 'closed' &&
+      vars.STAGING_HOSTS != '' &&
+      github.event.pull_request.head.repo.full_name == github.repository &&
+      github.actor != 'dependabot[bot]'
     runs-on: ubuntu-24.04
     concurrency: *one-at-a-time
     env: *preview
@@ -121,3 +129,29 @@ jobs:
       - *connect-to-staging
       - name: Remove the preview and its volumes
         run: serfnode -c "$CLUSTER" down -p "$PROJECT-pr-$NUMBER" -v --remove-orphans --yes
+
+  remove-closed-previews:
+    if: >-
+      (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') &&
+      vars.STAGING_HOSTS != ''
+    runs-on: ubuntu-24.04
+    permissions:
+      pull-requests: read
+    env:
+      CLUSTER: staging
+    steps:
+      - *node
+      - *install
+      - *connect-to-staging
+      - name: Remove the previews of closed pull requests
+        env:
+          GH_REPO: ${{ github.repository }}
+          GH_TOKEN: ${{ github.token }}
+        run: |
+          projects=$(serfnode -c "$CLUSTER" compose ls --all --quiet)
+          for project in $projects; do
+            number=${project#"$PROJECT-pr-"}
+            case $number in "$project" | *[!0-9]*) continue ;; esac
+            state=$(gh api "repos/$GH_REPO/pulls/$number" --jq .state)
+            [ "$state" != closed ] || serfnode -c "$CLUSTER" down -p "$project" -v --remove-orphans --yes
+          done

@@ -3,7 +3,7 @@ import { parse } from 'yaml'
 
 export const JOBS = ['deploy', 'preview', 'remove-preview'] as const
 
-export type JobName = (typeof JOBS)[number]
+export type JobName = (typeof JOBS)[number] | 'remove-closed-previews'
 
 type Variables = Record<string, string>
 

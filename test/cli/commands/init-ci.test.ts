@@ -75,6 +75,7 @@ describe('serfnode init --ci', () => {
     await init('github')
     const text = await read(GITHUB)
     const { jobs } = parse(text)
+    assert.doesNotMatch(text, /pull_request_target/)
     for (const name of JOBS) {
       const { hasCheckout, scripts } = readGithubJob(text, name, {})
       assert.equal(hasCheckout, name !== 'remove-preview')

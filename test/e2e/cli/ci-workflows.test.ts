@@ -141,6 +141,17 @@ describe('the commands of the workflows', { skip: noLab() }, () => {
     await assert.rejects(runJob('gitlab', 'preview', event), /host key/)
   })
 
+  test('the nightly job removes the previews of closed pull requests, and no others', async () => {
+    await runJob('github', 'preview', { number: '44' })
+    // GitHub's command stands in for GitHub.
+    const gh = '#!/bin/sh\ncase $2 in */pulls/44) echo closed ;; *) echo open ;; esac\n'
+    await runner.write('/srv/bin/gh', gh)
+    await runner.exec(['chmod', '+x', '/srv/bin/gh'])
+    await runJob('github', 'remove-closed-previews')
+    await untilEqual(() => listObjects(staging, 'shop-pr-44'), '')
+    assert.notEqual(await listObjects(staging, 'shop-pr-41'), '')
+  })
+
   test('closing removes all of that preview, and nothing else', async () => {
     await runJob('github', 'remove-preview', { number: '41' })
     await untilEqual(() => listObjects(staging, 'shop-pr-41'), '')
