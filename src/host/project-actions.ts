@@ -16,7 +16,6 @@ import { isRemovedHost, REMOVED_HOST_MESSAGE } from '../scheduler/host-removal.t
 import { updateHostSpec } from '../scheduler/host-spec.ts'
 import { recordDeployedImages } from '../scheduler/images/deployed-images.ts'
 import { concernsIngress, dropUnusedRoutes } from '../scheduler/ingress/drop-routes.ts'
-import { markNewCluster } from '../scheduler/missing-variables.ts'
 import { placeOneOff } from '../scheduler/place-one-off.ts'
 import { setProjectHandlers } from '../scheduler/project-handlers.ts'
 import { rebalance } from '../scheduler/rebalance.ts'
@@ -127,7 +126,6 @@ export const createProjectActions = ({
         : undefined
       const released = await updateState((table, view) =>
         recordDeploy(table, view, { ...update, project: name, removed }, (deploy) => {
-          markNewCluster(table, view.state)
           dropUnusedRoutes(table, name)
           const storeRoutes = routeEdits?.prepareRoutes(table, view.state, {
             ...spec,
@@ -169,7 +167,6 @@ export const createProjectActions = ({
       const parsed = parseServiceSpec(service, spec)
       await learnRoutes([parsed])
       const { host, view } = await awaitHost(true)
-      markNewCluster(host.table, view.state)
       return host.reserveOneOff(view, { ...request, spec: parsed })
     },
     scale: (project, replicas) =>

@@ -11,14 +11,12 @@ import { describeFloating, findFloatingClaim } from '../scheduler/ingress/floati
 import { findCertificatesEnd } from '../scheduler/ingress/kept-certificates.ts'
 import { type HostProxy, listProxies } from '../scheduler/ingress/proxies.ts'
 import { readIngressTexts } from '../scheduler/ingress/settings.ts'
-import { readMissingVariablesSetting } from '../scheduler/missing-variables.ts'
 import type { ClusterView } from '../scheduler/view.ts'
 
 export const toSettingsView = (table: Table, view: ClusterView): ApiBody<'HostSettings'> => {
   const ofNodes = readHostSettings(table)
   const proxies = listProxies(table, view).sort((a, b) => (a.name < b.name ? -1 : 1))
   const certificates_until = findCertificatesEnd(table)
-  const missing_variables = readMissingVariablesSetting(table, view.state)
   const floating = describeFloating(table, view)
 
   const toFloatingStatus = ({ host, name, state }: HostProxy): HostSettingsStatus => {
@@ -36,7 +34,6 @@ export const toSettingsView = (table: Table, view: ClusterView): ApiBody<'HostSe
     settings: {
       ...ofNodes,
       ...readIngressTexts(table),
-      ...(missing_variables && { missing_variables }),
       ...(!isImageCleanupOn(table) && { image_cleanup: 'off' }),
     },
     hosts: toSettingsStatuses(view, ofNodes),

@@ -15,7 +15,6 @@ import {
   IMAGE_CLEANUP,
   INGRESS_SETTING_NAMES,
   listHostPorts,
-  MISSING_VARIABLES,
   needsToken,
   STORED_SETTING_NAMES,
   settingVariable,
@@ -63,7 +62,7 @@ export const planHostSettings = async (
     (name) => !STORED_SETTING_NAMES.some((each) => each === name),
   )
   if (unknown !== undefined) {
-    const message = `there is no setting ${unknown.slice(0, 40)}; there are: ${[...STORED_SETTING_NAMES, ...INGRESS_SETTING_NAMES, MISSING_VARIABLES, IMAGE_CLEANUP].join(', ')}`
+    const message = `there is no setting ${unknown.slice(0, 40)}; there are: ${[...STORED_SETTING_NAMES, ...INGRESS_SETTING_NAMES, IMAGE_CLEANUP].join(', ')}`
     throw new SchedulerError('payload', message)
   }
   const entries = Object.entries({ ...current, ...changes }).filter(([, value]) => value !== '')

@@ -16,6 +16,12 @@ export const imageOptions = (): Option[] => [
   option('--quiet-pull', 'do not show the progress of pulls'),
 ]
 
+export const allowEmptyOption = (): Option =>
+  listOption('--allow-empty <variables>', 'deploy although these have lost their values')
+
+/** These commands have no question that it would answer. */
+export const idleYesOption = (): Option => option('-y, --yes', 'has no effect').hideHelp()
+
 export const createOptions = (): Option[] => [
   ...imageOptions(),
   option('--no-build', 'do not build images, even if they are missing'),
@@ -23,7 +29,9 @@ export const createOptions = (): Option[] => [
   option('--no-recreate', 'keep existing containers, even if their service has changed'),
   listOption('--scale <service=number>', 'replicas, in place of the number in the file'),
   option('--remove-orphans', 'remove services that are no longer in the file'),
+  allowEmptyOption(),
   option('--allow-new-folders', 'give a service a new folder in place of one with its data'),
+  option('--allow-new-volumes', 'give a service an empty volume in place of its data'),
 ]
 
 export const upOptions = (): Option[] => [

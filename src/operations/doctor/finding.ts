@@ -12,7 +12,6 @@ type HostCheck =
   | 'clock'
   | 'service-names'
   | 'outside-names'
-  | 'settings'
 
 type PairCheck = 'ports' | 'tunnel' | 'packet-size'
 

@@ -4,11 +4,7 @@ import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { pollUntil } from '../../lib/time.ts'
-import {
-  IMAGE_CLEANUP,
-  isIngressSetting,
-  MISSING_VARIABLES,
-} from '../../spec/settings/host-settings.ts'
+import { IMAGE_CLEANUP, isIngressSetting } from '../../spec/settings/host-settings.ts'
 import type { OperationContext } from '../context.ts'
 import { assertKnownToNode } from '../legacy/host-settings.ts'
 import { watchDefaultBinding } from './address/default-binding.ts'
@@ -58,7 +54,6 @@ export const findLaterEffect = (
   { ingress }: SettingsView,
   prefix = 'serfnode',
 ): string | undefined => {
-  if (name === MISSING_VARIABLES) return 'the next up through a host that is up to date'
   if (name === IMAGE_CLEANUP) return "each host's next cleanup"
   if (!isIngressSetting(name)) return undefined
   if (!ingress) return 'the first route'

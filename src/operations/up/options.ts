@@ -25,10 +25,12 @@ export type UpOptions = ProjectOptions &
     timeout?: number
     waitTimeout?: number
     dryRun?: boolean
-    /** Agrees to deploy without variables that had a value. */
-    yes?: boolean
+    /** The variables that may have lost their values. An item may list several, with commas. */
+    allowEmpty?: string[]
     /** Agrees that a service gets a new folder in place of one with its data. */
     allowNewFolders?: boolean
+    /** Agrees that a service gets an empty volume in place of its data. */
+    allowNewVolumes?: boolean
     /** Updates or removes members even if their service needs them. */
     allowOutage?: boolean
     removeOrphans?: boolean

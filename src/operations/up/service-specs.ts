@@ -47,7 +47,7 @@ export const observeServices = async (
   loaded: LoadedProject,
   names: readonly string[],
   options: ProjectImageOptions &
-    Pick<ChangeRules, 'allowNewFolders' | 'recreate'> & { oneOff?: string },
+    Pick<ChangeRules, 'allowNewFolders' | 'allowNewVolumes' | 'recreate'> & { oneOff?: string },
   convert: SpecConverter,
   deps: SpecDeps,
 ): Promise<{ drafts: SpecDrafts; mounts: ObservedMounts }> => {

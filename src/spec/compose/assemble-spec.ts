@@ -20,7 +20,7 @@ import { toMounts } from './mounts.ts'
 import { tcpPorts, toPortBindings } from './networks/ports.ts'
 import { hasData, imageHasData, partitionPolicy, replicaCount, toPlacement } from './placement.ts'
 import { withPolicies } from './policies.ts'
-import { toRestartPolicy, withUnhealthyRestarts } from './restart-policy.ts'
+import { isServer, toRestartPolicy, withUnhealthyRestarts } from './restart-policy.ts'
 import { toStandbyPolicy } from './standby.ts'
 import { toVersionedForm } from './versioned-form.ts'
 
@@ -98,6 +98,7 @@ export const assembleSpec = (
     ...(hooks && { hooks }),
     ...extensions,
     ...(standby && { standby }),
+    ...(service.deploy?.update_config?.failure_action === 'rollback' && { rolls_back: true }),
     ...toIdentityFields(image),
     version: stableHash([versioned, image.mark, ...versionedExtras]),
     placement: toPlacement(project, name, {
@@ -113,7 +114,7 @@ export const assembleSpec = (
     ports: [],
     aliases: findAliases(project, name).filter((alias) => SERVICE_NAME_PATTERN.test(alias)),
     needs: toDependencies(service),
-    restart: toRestartPolicy(service),
+    restart: toRestartPolicy(service, isServer(project, name, image.ports)),
     in_place: connection.isExclusive || mustStopFirst(project, service, image),
   })
   return withUnhealthyRestarts(project, name, withPolicies(service, withMembers(service, spec)))

@@ -217,6 +217,7 @@ export type ComposeEnvFile = { path: string; required: boolean; format?: string 
 type SerfnodeExtension = {
   /** Which sides of a network partition run the service. */
   on_cut?: 'both' | 'majority'
+  reachable_from?: string[]
   /** `never` is read as `times: 0`. */
   restart_unhealthy?: { after: ComposeDuration; times: number }
 }

@@ -42,7 +42,7 @@ export const RESOURCE_KEYS = {
       restart_policy: partial('only `condition` and `max_attempts`; Serfnode chooses the delays'),
       rollback_config: ignored('a rollback works like an update'),
       update_config: partial(
-        'only `order`; replicas are always updated one at a time, and a failed update is rolled back',
+        'only `order` and `failure_action: rollback`; replicas are always updated one at a time',
       ),
     },
     child: { hint: 'use "mem_limit" and "cpus" for limits, and more nodes for replicas' },

@@ -18,6 +18,7 @@ import { MembersSchema, PrimaryCheckSchema } from './members.ts'
 import { MountedPathSchema } from './mounted-paths.ts'
 import { hasFixedAddress, ServiceNetworkingSchema } from './networking.ts'
 import { AutoscaleSchema, ScheduleSchema } from './policies.ts'
+import { CallersSchema } from './reachable-from.ts'
 import { StandbySchema } from './standby.ts'
 import { VariableNamesSchema } from './variable-names.ts'
 
@@ -128,6 +129,8 @@ export const ServiceSpecSchema = v.object({
       ),
     ),
   ),
+  /** It does not count towards `version`. See `admits`. */
+  reachable_from: v.optional(CallersSchema),
   /** `x-serfnode.api`. */
   uses_api: v.optional(v.boolean()),
   /** TCP ports on which the service listens, according to the Compose file. */
@@ -164,6 +167,8 @@ export const ServiceSpecSchema = v.object({
   no_start: v.optional(v.boolean()),
   /** An attached `up`: all outdated containers stop before their successors start. An older host ignores it. */
   replaces_at_once: v.optional(v.boolean()),
+  /** `failure_action: rollback`: a failed update is rolled back even if its image has run on the data. */
+  rolls_back: v.optional(v.boolean()),
   /** See `updateOrder`. */
   in_place: v.boolean(),
   /** See `isJob`. */
@@ -206,6 +211,10 @@ export const DEFAULT_PLACEMENT: PlacementSpec = {
 /** `on_cut: majority`: during a partition the service runs only on the side with most hosts. */
 export const needsQuorum = ({ placement }: ServiceSpec): boolean => placement.is_once
 
+/** A scheduled job needs the quorum for its own runs only, and holds back no service that it is tied to. */
+export const bindsOthersToQuorum = (spec: ServiceSpec): boolean =>
+  needsQuorum(spec) && !spec.schedule
+
 /** It runs to completion: by its schedule, or else once for each `serfnode up`. */
 export const isJob = ({ is_job }: Pick<ServiceSpec, 'is_job'>): boolean => is_job === true
 
@@ -236,6 +245,10 @@ export const maxReplicasPerHost = ({ placement }: ServiceSpec): number =>
 /** `stop-first` if the old and the new container would share data or a port. */
 export const updateOrder = (spec: Pick<ServiceSpec, 'in_place'>): 'stop-first' | 'start-first' =>
   spec.in_place ? 'stop-first' : 'start-first'
+
+/** It has data, and its containers must not share that. */
+export const writesData = ({ placement, in_place }: ServiceSpec): boolean =>
+  placement.has_data && in_place
 
 /** The setting that fixes the replica count of a service. */
 export const findScalingObstacle = ({

@@ -29,9 +29,6 @@ export const INGRESS_SETTING_NAMES = [
   'default_certificate',
 ] as const
 
-/** Also set by `host set`, and read only by `up`: `refuse` or `warn`, where nobody can be asked. */
-export const MISSING_VARIABLES = 'missing_variables'
-
 /** Also set by `host set`: `off` keeps the images that commands built or pulled, and the build cache. */
 export const IMAGE_CLEANUP = 'image_cleanup'
 

@@ -38,7 +38,6 @@ export const VERSIONED_KEYS = {
   'optional-dependencies': { key: 'depends_on with required: false', since: '1.1.0', inService: (spec) => spec.needs.some(({ required }) => required === false) },
   'restart-unhealthy': { key: 'x-serfnode.restart_unhealthy', since: '1.1.0', inService: (spec) => spec.restart_unhealthy !== undefined },
   'replace-timeout': { key: 'up --timeout', since: '1.1.0', inService: (spec) => spec.replace_timeout !== undefined },
-  'missing-variables': { key: 'missing_variables', since: '1.10.0' },
   'acme-resolvers': { key: 'x-serfnode.acme_dns.resolvers', since: '1.11.0', inProject: ({ ingress }) => ingress?.acme_dns?.resolvers?.length },
   members: { key: 'x-serfnode.members', since: '1.13.0', inService: (spec) => spec.members },
   primary: { key: 'x-serfnode.primary', since: '1.13.0', inService: (spec) => spec.primary },
@@ -52,6 +51,7 @@ export const VERSIONED_KEYS = {
   backup: { key: 'x-serfnode.backup', since: '1.16.0', inService: (spec) => spec.schedule?.backup },
   'image-cleanup': { key: 'image_cleanup', since: '1.16.0' },
   'scratch-copies': { key: 'backup restore', since: '1.19.0' },
+  'reachable-from': { key: 'x-serfnode.reachable_from', since: '1.20.0', inService: (spec) => spec.reachable_from?.length },
 } as const satisfies Record<string, VersionedKey>
 
 export type Capability = keyof typeof VERSIONED_KEYS

@@ -9,7 +9,7 @@ import { projectOptions } from '../../options/project.ts'
 import { upOptions } from '../../options/up.ts'
 import { listAddressLines } from '../../output/project-addresses.ts'
 
-type UpCommandOptions = UpOptions & { json?: boolean }
+type UpCommandOptions = UpOptions & { json?: boolean; yes?: boolean }
 
 const withUrls = (service: ServiceView, all: readonly CheckedUrl[]) => {
   const urls = all.filter((url) => url.service === service.name)
@@ -24,10 +24,7 @@ export const up = defineCommand<UpCommandOptions>({
   options: [
     ...projectOptions(),
     ...upOptions(),
-    option(
-      '-y, --yes',
-      'without asking, remove services that are no longer in the file, and deploy although variables have lost their values',
-    ),
+    option('-y, --yes', 'without asking, remove services that are no longer in the file'),
     option('-d, --detach', 'has no effect: services always run in the background'),
     jsonOption(),
   ],

@@ -20,7 +20,6 @@ import {
   IMAGE_CLEANUP,
   INGRESS_SETTING_NAMES,
   isIngressSetting,
-  MISSING_VARIABLES,
 } from '../../../spec/settings/host-settings.ts'
 import { settingList } from '../../../spec/settings/settings.ts'
 import { argument, type CommandContext, defineCommand, jsonOption, option } from '../../command.ts'
@@ -55,7 +54,7 @@ const reportHosts = (hosts: readonly HostStatus[], context: CommandContext): voi
 
 export const hostSet = defineCommand<{ settings: string[] }>({
   summary: 'change settings of the nodes of all hosts',
-  description: `The settings outlast upgrades, and new hosts get them too. Containers keep running.\n\nThese take the same values as in serfnode.yml: ${HOST_SETTING_NAMES.join(', ')}. Each host publishes the ports itself. api_token is the token of the published APIs.\n\nThese are for x-serfnode.ingress: ${INGRESS_SETTING_NAMES.join(', ')}. acme_ca names a file on this machine. A change of ingress_ports or ingress_ipv6 replaces the HTTPS proxies. See docs/reference/ingress.md.\n\n${MISSING_VARIABLES} is refuse or warn: what up does without a terminal when a variable has lost its value.\n\n${IMAGE_CLEANUP} is on or off: whether hosts remove the images that no release needs, and old build cache when a disk is nearly full.`,
+  description: `The settings outlast upgrades, and new hosts get them too. Containers keep running.\n\nThese take the same values as in serfnode.yml: ${HOST_SETTING_NAMES.join(', ')}. Each host publishes the ports itself. api_token is the token of the published APIs.\n\nThese are for x-serfnode.ingress: ${INGRESS_SETTING_NAMES.join(', ')}. acme_ca names a file on this machine. A change of ingress_ports or ingress_ipv6 replaces the HTTPS proxies. See docs/reference/ingress.md.\n\n${IMAGE_CLEANUP} is on or off: whether hosts remove the images that no release needs, and old build cache when a disk is nearly full.`,
   arguments: [
     argument('<settings...>', 'NAME=VALUE; NAME= restores the default, or makes a new api_token'),
   ],
@@ -91,12 +90,7 @@ export const hostSet = defineCommand<{ settings: string[] }>({
   },
 })
 
-const SHOWN_NAMES = [
-  ...HOST_SETTING_NAMES,
-  ...INGRESS_SETTING_NAMES,
-  MISSING_VARIABLES,
-  IMAGE_CLEANUP,
-]
+const SHOWN_NAMES = [...HOST_SETTING_NAMES, ...INGRESS_SETTING_NAMES, IMAGE_CLEANUP]
 
 const describeSetting = (name: string, { settings, ingress }: SettingsView): string => {
   const value = settings[name]
@@ -111,7 +105,6 @@ const describeSetting = (name: string, { settings, ingress }: SettingsView): str
 }
 
 const describeDefault = (name: string): string => {
-  if (name === MISSING_VARIABLES) return 'warn (not set)'
   if (name === IMAGE_CLEANUP) return 'on (default)'
   if (isIngressSetting(name)) return `${INGRESS_SYNTAX[name].defaultText} (default)`
   const setting = settingList.find((each) => each.name === name)

@@ -3,7 +3,7 @@ import { type RunOptions, runOneOff } from '../../../operations/one-off/run-one-
 import { requireProject } from '../../../operations/project/find-project.ts'
 import { argument, listOption, option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
-import { imageOptions } from '../../options/up.ts'
+import { allowEmptyOption, idleYesOption, imageOptions } from '../../options/up.ts'
 
 type RunCommandOptions = RunOptions & { quiet?: boolean }
 
@@ -37,7 +37,8 @@ export const composeRun = defineComposeCommand<RunCommandOptions>({
     option('-t, --tty', 'allocate a TTY, which is the default on a terminal'),
     option('-T, --no-tty', 'do not allocate a TTY'),
     ...imageOptions(),
-    option('-y, --yes', 'deploy the dependencies although variables have lost their values'),
+    allowEmptyOption(),
+    idleYesOption(),
     option('-q, --quiet', 'do not show progress'),
     option('--remove-orphans', 'remove exited one-off containers, and services not in the file'),
   ],

@@ -3,6 +3,7 @@ import { parseScale } from '../../../operations/up/options.ts'
 import { upProject } from '../../../operations/up/up-project.ts'
 import { argument, option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
+import { allowEmptyOption, idleYesOption } from '../../options/up.ts'
 
 export const composeScale = defineComposeCommand<{ counts: string[]; deps?: boolean }>({
   summary: 'run services with a number of replicas',
@@ -11,7 +12,8 @@ export const composeScale = defineComposeCommand<{ counts: string[]; deps?: bool
   arguments: [argument('<counts...>', 'SERVICE=NUMBER')],
   options: [
     option('--no-deps', 'do not start the dependencies'),
-    option('-y, --yes', 'deploy although variables have lost their values'),
+    allowEmptyOption(),
+    idleYesOption(),
   ],
   examples: [['serfnode compose scale web=3', 'three containers for web']],
   run: async ({ counts, ...flags }, context) => {

@@ -14,7 +14,7 @@ import { keepOrphansOption } from '../../options/down.ts'
 import { upOptions } from '../../options/up.ts'
 
 type UpCommandOptions = AttachedUpOptions &
-  LogStyle & { detach?: boolean; wait?: boolean; json?: boolean }
+  LogStyle & { detach?: boolean; wait?: boolean; json?: boolean; yes?: boolean }
 
 /** Commander would take `--no-attach` for the negation of `--attach`. */
 const noAttachOption = (): Option =>

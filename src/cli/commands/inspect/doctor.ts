@@ -1,7 +1,6 @@
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { requireHost } from '../../../connect/nodes/find-host.ts'
 import { createProgress } from '../../../lib/terminal/progress.ts'
-import { checkSettings } from '../../../operations/doctor/check-settings.ts'
 import { examineCluster } from '../../../operations/doctor/examine-cluster.ts'
 import { isFailed } from '../../../operations/doctor/finding.ts'
 import { formatFindings } from '../../../operations/doctor/format-findings.ts'
@@ -25,7 +24,7 @@ export const doctor = defineCommand<{ json?: boolean }>({
     const node = await requireHost(context)
     const prefix = json ? undefined : commandPrefix(context)
     const observations = await examineCluster([node], { progress, signal, commandPrefix: prefix })
-    const findings = [...judgeCluster(observations), ...(await checkSettings(node, prefix))]
+    const findings = judgeCluster(observations)
     const hasFailed = findings.some(isFailed)
     if (json) out.line(JSON.stringify({ ok: !hasFailed, findings }, null, 2))
     else for (const line of formatFindings(findings, out.paint)) out.line(line)

@@ -8,7 +8,8 @@ import { type OtherHosts, observeOtherHosts } from '../../take-over/other-hosts.
 import { observeVolumes, type VolumeFacts } from '../guards/check-volumes.ts'
 import { type NetworkFacts, observeNetworks } from '../guards/choose-networks.ts'
 import { findOrphans } from '../orphans.ts'
-import { observeVariables, type VariableFacts } from '../variables/missing-variables.ts'
+import { observeMissingVariables } from '../variables/missing-variables.ts'
+import type { MissingVariable } from '../variables/variable-sources.ts'
 import { connectToNoCluster, type ObserveDeps } from './means.ts'
 import { readPreview, readProjectServices, type UpPreview } from './read-preview.ts'
 import type { ClusterRequest, UpRequest } from './request.ts'
@@ -26,7 +27,7 @@ export type ObservedCluster = ObservedEngine &
     otherHosts: OtherHosts | undefined
     volumes: VolumeFacts
     networks: NetworkFacts
-    variables: VariableFacts
+    missingVariables: readonly MissingVariable[]
     /** The services that are no longer in the file, if the user can be asked about them. */
     askableOrphans: readonly string[]
   }
@@ -60,7 +61,7 @@ export const observeCluster = async (
     otherHosts: await observeOtherHosts(request, connection.host, context),
     volumes: await observeVolumes({ ...request, logins }, docker, readStored),
     networks: await observeNetworks(narrowed, connection),
-    variables: await observeVariables(request, connection.host, readStored),
+    missingVariables: await observeMissingVariables(request, readStored),
     askableOrphans: isAsking
       ? findOrphans(project, await readProjectServices(connection, project.name))
       : [],

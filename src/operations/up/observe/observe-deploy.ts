@@ -1,4 +1,5 @@
 // Gets the images, makes the specs, and finds out what deploying them would meet and change.
+
 import { randomUUID } from 'node:crypto'
 import type { HostClient } from '../../../connect/api/host-client.ts'
 import { isRefusal } from '../../../connect/api/node-error.ts'
@@ -10,6 +11,7 @@ import { withKnownSettings } from '../../legacy/up/old-node.ts'
 import type { ObservedMounts } from '../../mounts/judge-mounts.ts'
 import type { Specs } from '../adjust-specs.ts'
 import { chooseConverter } from '../guards/choose-networks.ts'
+import { type CutCallers, findCallers } from '../guards/cut-callers.ts'
 import { observeRenewal, type Renewal } from '../guards/renew-volumes.ts'
 import { observeStaleVolumes, type StaleVolume } from '../guards/stale-volumes.ts'
 import { parseScale } from '../options.ts'
@@ -34,6 +36,7 @@ export type ObservedUp = Omit<AgreedCluster, 'settings'> &
     mounts: ObservedMounts
     staleVolumes: readonly StaleVolume[]
     routing: RouteFacts
+    cutCallers: CutCallers
     portConflict: PortConflict | undefined
     renewal: Renewal
     /** The orphans that `up` removes. */
@@ -80,6 +83,18 @@ export const observeDeploy = async (
   const up = { ...before, cluster, specs, settings, removed }
   const routing = await observeRoutes(up, problems, host)
   const renewal = await observeRenewal(up, host)
+  const previewed = await observePreview({ ...up, renewal }, connection)
+  const open = (previewed.preview?.services ?? []).filter(
+    ({ name, callers }) => callers && !findCallers(project, name),
+  )
+  const cutCallers =
+    open.length > 0
+      ? await (await import('../../legacy/up/open-services.ts')).observeCallers(
+          project.name,
+          open,
+          connection,
+        )
+      : new Map()
   const observed = {
     ...up,
     specSources,
@@ -89,7 +104,8 @@ export const observeDeploy = async (
     routing,
     portConflict: await findPortConflict(up, routing.newPorts, host),
     renewal,
-    ...(await observePreview({ ...up, renewal }, connection)),
+    cutCallers,
+    ...previewed,
   }
   return { observed, host }
 }

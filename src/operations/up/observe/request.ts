@@ -12,11 +12,6 @@ import { narrowProject } from '../guards/check-selection.ts'
 import type { UpOptions } from '../options.ts'
 import { readHandlers } from '../project-code.ts'
 import { type DeclaredRoutes, readDeclaredRoutes } from '../routes/read-routes.ts'
-import {
-  findAlertSources,
-  findDnsSources,
-  withVariableNames,
-} from '../variables/variable-sources.ts'
 
 export type UpRequest = {
   project: LoadedProject
@@ -42,7 +37,7 @@ export const readRequest = async (
 ): Promise<UpRequest> => {
   const selected = selectUpServices(project, options)
   const settings = {
-    alerts: withVariableNames(toAlertSettings(project), findAlertSources(project)),
+    alerts: toAlertSettings(project),
     handlers: await readHandlers(project),
     ingress: { routes: {}, ...readDns(project) },
   }
@@ -68,7 +63,5 @@ export const selectUpServices = (
 
 const readDns = (project: LoadedProject): { acme_dns?: AcmeDns } => {
   const written = project['x-serfnode']?.acme_dns
-  if (!written) return {}
-  const dns: AcmeDns = { environment: {}, ...written }
-  return { acme_dns: withVariableNames(dns, findDnsSources(project)) }
+  return written ? { acme_dns: { environment: {}, ...written } } : {}
 }

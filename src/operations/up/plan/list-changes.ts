@@ -13,7 +13,6 @@ import type { ImageStep } from '../observe/image-recorder.ts'
 import type { ObservedUp } from '../observe/observe-deploy.ts'
 import { NO_CLUSTER, type UpPreview } from '../observe/read-preview.ts'
 import { findOrphans, ignoresOrphans } from '../orphans.ts'
-import type { MissingVariable } from '../variables/variable-sources.ts'
 import { previewFirstUp, type ServicePlan, toServicePlans } from './service-plans.ts'
 import { findSettingChanges, type SettingChange } from './setting-changes.ts'
 
@@ -34,7 +33,6 @@ export type UpChanges = {
   /** Absent if the node is too old to tell. */
   settings?: readonly SettingChange[]
   /** They had a value in the deployed release. */
-  missing_variables: readonly MissingVariable[]
   /** Each says that a container would get other data than it has. Absent if there is none. */
   mount_warnings?: readonly string[]
 }
@@ -63,7 +61,6 @@ export const listChanges = (up: ObservedUp): UpChanges | undefined => {
     ...(preview.deployed && {
       settings: findSettingChanges(preview.deployed.settings, nextSettings),
     }),
-    missing_variables: up.variables.missing,
     ...(mountWarnings.length > 0 && { mount_warnings: mountWarnings }),
   }
 }

@@ -10,10 +10,11 @@ import { warnOfChangedVolumes } from '../guards/changed-volumes.ts'
 import { refuseSelectionConflicts } from '../guards/check-selection.ts'
 import { refuseDuplicateVolumes, refuseMissingVolumes } from '../guards/check-volumes.ts'
 import { checkNetworks } from '../guards/choose-networks.ts'
+import { refuseCutCallers } from '../guards/cut-callers.ts'
 import { warnOfEmptyValues } from '../guards/empty-values.ts'
 import { warnOfFewMembers } from '../guards/few-members.ts'
 import { refuseNewerServiceKeys, refuseNewerSettings } from '../guards/newer-keys.ts'
-import { warnOfPlainPorts } from '../guards/plain-ports.ts'
+import { refuseBypasses, warnOfPlainPorts } from '../guards/plain-ports.ts'
 import { refuseImpossibleRenewal } from '../guards/renew-volumes.ts'
 import { warnOfSkippedChanges } from '../guards/skipped-changes.ts'
 import { refuseStaleVolumes } from '../guards/stale-volumes.ts'
@@ -23,7 +24,7 @@ import type { ObservedUp } from '../observe/observe-deploy.ts'
 import { offerToRemoveOrphans, warnOfExitedOneOffs, warnOfKeptOrphans } from '../orphans.ts'
 import { refuseTakenPort } from '../ports/check-ports.ts'
 import { refuseBrokenRoutes } from '../routes/resolve-ingress.ts'
-import { checkMissingVariables } from '../variables/missing-variables.ts'
+import { refuseMissingVariables } from '../variables/missing-variables.ts'
 import { refusal, type UpVerdict } from './verdict.ts'
 
 const applyRules =
@@ -45,7 +46,7 @@ export const judgeCluster = applyRules<ObservedCluster>([
   warnOfChangedVolumes,
   checkOldProxies,
   refuseNewerSettings,
-  checkMissingVariables,
+  refuseMissingVariables,
   warnOfEmptyValues,
   checkNetworks,
   refuseSelectionConflicts,
@@ -58,6 +59,8 @@ export const judgeDeploy = applyRules<ObservedUp>([
   refuseNewerServiceKeys,
   refuseStaleVolumes,
   refuseBrokenRoutes,
+  refuseBypasses,
+  refuseCutCallers,
   refuseTakenPort,
   refuseImpossibleRenewal,
   passOnRefusalOfNode,

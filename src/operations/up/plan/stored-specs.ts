@@ -1,4 +1,5 @@
 // From the converted services to the specs that the cluster stores. Pure.
+
 import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
 import { BACKUP_SERVICE } from '../../../spec/service/backup.ts'
 import { isJob, type ServiceSpec } from '../../../spec/service/service-spec.ts'
@@ -7,9 +8,10 @@ import type { ServiceView } from '../../../views/service-view.ts'
 import { listOutdatedServices, type ObservedMounts } from '../../mounts/judge-mounts.ts'
 import type { MountPlan } from '../../mounts/path-facts.ts'
 import { adjustSpec, type Specs, withoutIdleDependencies } from '../adjust-specs.ts'
+import { findCallers } from '../guards/cut-callers.ts'
 import type { UpOptions } from '../options.ts'
 import { applyMountPlans, type SpecDrafts } from '../service-specs.ts'
-import { findServiceSources, withVariableNames } from '../variables/variable-sources.ts'
+import { withVariableNames } from '../variables/variable-sources.ts'
 
 export type SpecSources = {
   project: LoadedProject
@@ -37,11 +39,14 @@ export const toStoredSpecs = (
     Object.entries(applyMountPlans(drafts, mountPlans))
       .filter(([name, spec]) => !(isJob(spec) && isLeftAlone(name)))
       .map(([name, spec]) => {
-        const adjusted = withCapabilityConstraints(adjustSpec(name, spec, options, nonce, outdated))
-        return [name, withVariableNames(adjusted, findServiceSources(project, name))]
+        const adjusted = withCapabilityConstraints({
+          ...adjustSpec(name, spec, options, nonce, outdated),
+          ...(spec.networking && { reachable_from: findCallers(project, name) ?? [] }),
+        })
+        return [name, withVariableNames(adjusted, project, name)]
       }),
   )
-  if (backupJob) specs[BACKUP_SERVICE] = backupJob
+  if (backupJob) specs[BACKUP_SERVICE] = withVariableNames(backupJob, project, BACKUP_SERVICE)
   const ready = deployed.flatMap(({ name, state }) => (state === 'ready' ? name : []))
   return options.deps === false ? withoutIdleDependencies(specs, ready) : specs
 }

@@ -1,94 +1,61 @@
-// Keeps a checkout without its `.env` from deploying empty passwords unnoticed.
+// Keeps a checkout without its `.env`, or a CI job without its secret, from deploying empty values.
 
-import type { HostClient } from '../../../connect/api/host-client.ts'
 import { CommandError } from '../../../lib/command-error.ts'
-import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
-import { MISSING_VARIABLES } from '../../../spec/settings/host-settings.ts'
+import { BACKUP_SERVICE } from '../../../spec/service/backup.ts'
 import { formatProblem } from '../../../spec/yaml/config-error.ts'
 import type { UpPreview } from '../observe/read-preview.ts'
 import type { UpRequest } from '../observe/request.ts'
-import { type Question, type UpVerdict, warning } from '../plan/verdict.ts'
+import { refusal, type UpVerdict } from '../plan/verdict.ts'
 import {
-  findAlertSources,
-  findDnsSources,
+  findBackupSources,
   findMissing,
+  findProjectSources,
   findServiceSources,
   type MissingVariable,
   mayMissVariables,
 } from './variable-sources.ts'
 
-export type VariableFacts = {
-  /** They had a value in the deployed release. Each is named once. */
-  missing: readonly MissingVariable[]
-  /** The cluster's setting refuses them unless a user agrees. */
-  isRefusing: boolean
-}
-
-/** The node is asked only if a variable can be missing. */
-export const observeVariables = async (
-  { project, selected }: UpRequest,
-  client: HostClient,
-  readStored: () => Promise<UpPreview | undefined>,
-): Promise<VariableFacts> => {
-  const missing = await findMissingVariables(project, selected, readStored)
-  const settings = missing.length > 0 ? (await client.get('/v1/settings')).settings : {}
-  return { missing, isRefusing: settings[MISSING_VARIABLES] === 'refuse' }
-}
-
-const findMissingVariables = async (
-  project: LoadedProject,
-  selected: readonly string[],
+/** The variables that had a value in the deployed release, each once. The node is asked only if there can be any. */
+export const observeMissingVariables = async (
+  { project, selected, options }: UpRequest,
   readStored: () => Promise<UpPreview | undefined>,
 ): Promise<MissingVariable[]> => {
   // In a dry run, each variable of the command would seem lost.
   if (project.source.skippedEnvCommand) return []
-  const services = new Map(selected.map((name) => [name, findServiceSources(project, name)]))
-  const projectWide = [findAlertSources(project), findDnsSources(project)]
-  if (services.size === 0 || ![...services.values(), ...projectWide].some(mayMissVariables))
-    return []
-  const { deployed } = (await readStored()) ?? {}
-  const namesOf = (owner?: string) =>
-    deployed?.variables.flatMap(({ service, names }) => (service === owner ? names : []))
-  // A service that is new, or renamed, needs what the others have.
-  const all = deployed?.variables.flatMap(({ names }) => names)
-  const isDeployed = (name: string) => deployed?.services.some((each) => each.name === name)
+  const names = [...selected, ...(options.oneOff === undefined ? [] : [options.oneOff])]
+  const services = names.map((name) => [name, findServiceSources(project, name)] as const)
+  const projectWide = findProjectSources(project)
+  if (![...services.map(([, sources]) => sources), projectWide].some(mayMissVariables)) return []
+  const { services: deployed = [], variables = [] } = (await readStored())?.deployed ?? {}
+  const isDeployed = (name: string) => deployed.some((each) => each.name === name)
+  const namesOf = (owner: string) => variables.find(({ service }) => service === owner)?.names
+  const all = variables.flatMap(({ names }) => names)
+  // A backup job that 1.18.0 has stored lists no variables.
+  const isBackupUnlisted = isDeployed(BACKUP_SERVICE) && !namesOf(BACKUP_SERVICE)
   const missing = [
-    ...[...services].flatMap(([name, sources]) =>
-      findMissing(sources, isDeployed(name) ? namesOf(name) : all),
-    ),
-    ...projectWide.flatMap((sources) => findMissing(sources, namesOf())),
-  ].sort((a, b) => Number(!b.is_set_empty) - Number(!a.is_set_empty))
+    // A service that is new, or renamed, needs what the others have.
+    ...services.flatMap(([name, own]) => findMissing(own, isDeployed(name) ? namesOf(name) : all)),
+    ...findMissing(projectWide, [
+      ...all.filter(({ env_file }) => env_file === undefined),
+      ...(isBackupUnlisted ? findBackupSources(project).references : []),
+    ]),
+  ]
   return missing.filter((each) => each === missing.find(({ name }) => name === each.name))
 }
 
-export const checkMissingVariables = ({
-  options,
-  variables: { missing, isRefusing },
-}: Pick<UpRequest, 'options'> & { variables: VariableFacts }): UpVerdict[] => {
-  const warnings = missing.map(({ name, env_file, is_set_empty: _, ...at }) => {
+export const refuseMissingVariables = ({
+  options: { allowEmpty = [] },
+  missingVariables,
+}: Pick<UpRequest, 'options'> & { missingVariables: readonly MissingVariable[] }): UpVerdict[] => {
+  const allowed = allowEmpty.flatMap((names) => names.split(','))
+  const refused = missingVariables.filter(({ name }) => !allowed.includes(name))
+  if (refused.length === 0) return []
+  const lines = refused.map(({ name, env_file, ...at }) => {
     const subject = env_file === undefined ? name : `${name} from ${env_file}`
     const message = `${subject} had a value in the deployed release, and has none now`
-    return warning(formatProblem({ ...at, message }))
+    return formatProblem({ ...at, message })
   })
-  if (missing.length === 0 || options.yes || options.dryRun) return warnings
-  const unset = missing.filter(({ is_set_empty }) => !is_set_empty)
-  // `--yes` is no advice for this, since it also removes services.
-  const otherwise = '; to deploy without a value on purpose, set an empty one'
-  const question: Question = {
-    type: 'question',
-    text: `Deploy without ${listNames(missing)}?`,
-    ifDeclined: toRefusal(missing),
-    ifUnasked: isRefusing && unset.length > 0 ? toRefusal(unset, otherwise) : undefined,
-  }
-  return [...warnings, question]
+  const names = [...allowed, ...refused.map(({ name }) => name)].join(',')
+  const hint = `nothing was deployed; set each value, and repeat the command\nto deploy without a value on purpose, run up with: --allow-empty ${names}`
+  return [refusal(new CommandError('failed', lines.join('\n'), { hint }))]
 }
-
-const toRefusal = (refused: readonly MissingVariable[], otherwise = ''): CommandError => {
-  const files = new Set(refused.map(({ env_file }) => env_file ?? '.env'))
-  return new CommandError('failed', 'nothing was deployed', {
-    hint: `set ${listNames(refused)} in ${[...files].join(' and ')}, and repeat the command${otherwise}`,
-  })
-}
-
-const listNames = (missing: readonly MissingVariable[]): string =>
-  missing.map(({ name }) => name).join(', ')

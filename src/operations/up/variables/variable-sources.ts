@@ -1,4 +1,4 @@
-// Which variables go into a service or into the alerts, and which of them had a value before. Pure.
+// Which variables go into a service or into the project's settings, and which of them had a value before. Pure.
 
 import { relative, sep } from 'node:path'
 import type { KeyPath } from '../../../spec/compose/compose-value.ts'
@@ -14,6 +14,8 @@ import {
   textOf,
 } from '../../../spec/compose/load/source-node.ts'
 import type { ComposeService } from '../../../spec/compose/model.ts'
+import { BACKUP_SERVICE } from '../../../spec/service/backup.ts'
+import type { ServiceSpec } from '../../../spec/service/service-spec.ts'
 import type { VariableNames } from '../../../spec/service/variable-names.ts'
 
 type VariableReference = { name: string; state: VariableState; at: SourceLocation }
@@ -26,24 +28,38 @@ export type VariableSources = {
 }
 
 /** `file` and `line` are where the Compose file uses it, or names its `env_file`. */
-export type MissingVariable = VariableNames[number] &
-  Omit<SourceLocation, 'column'> & { is_set_empty?: true }
+export type MissingVariable = VariableNames[number] & Omit<SourceLocation, 'column'>
 
-export const findDnsSources = ({ source }: LoadedProject): VariableSources => ({
-  references: withInputs(source, [
-    ...listInterpolated(source.nodeAt(['x-serfnode', 'acme_dns'])),
+/** The keys outside the services. Each service stores these with its own. */
+export const findProjectSources = (project: LoadedProject): VariableSources =>
+  findSourcesAt(project, [
+    ['name'],
+    ['x-serfnode'],
+    ['x-serfnode', 'acme_dns'],
+    ...listBackupPaths(project),
+  ])
+
+export const findBackupSources = (project: LoadedProject): VariableSources =>
+  findSourcesAt(project, listBackupPaths(project))
+
+const listBackupPaths = (project: LoadedProject): KeyPath[] => [
+  ['x-serfnode', 'backup'],
+  ...(project['x-serfnode']?.backup?.secrets ?? []).map((name) => ['secrets', name]),
+]
+
+const findSourcesAt = (project: LoadedProject, paths: readonly KeyPath[]): VariableSources => ({
+  references: withInputs(project.source, listReferences(project, paths)),
+  envFiles: [],
+})
+
+const listReferences = (project: LoadedProject, paths: readonly KeyPath[]): VariableReference[] =>
+  paths.flatMap((path) => [
+    ...listInterpolated(project.source.nodeAt(path)),
     ...listPassedThrough(
-      source.nodeAt(['x-serfnode', 'acme_dns', 'environment']),
-      source.variables,
+      project.source.nodeAt([...path, 'environment']),
+      variablesFor(project, path.join('.')),
     ),
-  ]),
-  envFiles: [],
-})
-
-export const findAlertSources = ({ source }: LoadedProject): VariableSources => ({
-  references: withInputs(source, listInterpolated(source.nodeAt(['x-serfnode', 'alerts']))),
-  envFiles: [],
-})
+  ])
 
 export const findServiceSources = (project: LoadedProject, name: string): VariableSources => {
   const { nodeAt, locate, variables, envFileUses, directory } = project.source
@@ -54,10 +70,7 @@ export const findServiceSources = (project: LoadedProject, name: string): Variab
     at: locate([...path, 'env_file', `${index}`]),
   }))
   const references = [
-    ...[path, ...listResources(service)].flatMap((each) => [
-      ...listInterpolated(nodeAt(each)),
-      ...listPassedThrough(nodeAt([...each, 'environment']), variablesFor(project, each.join('.'))),
-    ]),
+    ...listReferences(project, [path, ...listResources(service)]),
     ...listPassedThrough(nodeAt([...path, 'build', 'args']), variables),
     ...envFiles.flatMap(toReferences),
   ]
@@ -68,7 +81,7 @@ export const findServiceSources = (project: LoadedProject, name: string): Variab
   }
 }
 
-/** Adds the variables from which `.env` makes these. One that an unset variable leaves empty counts as unset. */
+/** Adds the variables from which `.env` makes these. */
 const withInputs = (
   { variableInputs }: LoadedProject['source'],
   references: readonly VariableReference[],
@@ -78,16 +91,11 @@ const withInputs = (
     for (const each of variables.keys())
       for (const input of variableInputs.get(each) ?? [])
         if (!variables.has(input[0])) variables.set(...input)
-    if (state === 'empty' && [...variables.values()].includes('unset')) variables.set(name, 'unset')
     return toReferences({ variables, at })
   })
 
 /** What is stored. A variable that lacks a value anywhere is left out, or each `up` would miss it. */
-export const toVariableNames = ({
-  references,
-  envFiles,
-  environment,
-}: VariableSources): VariableNames => [
+const toVariableNames = ({ references, envFiles, environment }: VariableSources): VariableNames => [
   ...[...new Set(references.map(({ name }) => name))]
     .filter((name) => !findUnset(references, name))
     .map((name) => ({ name })),
@@ -107,16 +115,13 @@ export const findMissing = (
   deployed.flatMap(({ name, env_file }) => {
     if (env_file !== undefined && environment?.[name]) return []
     const envFile = envFiles.find(({ path }) => path === env_file)
-    const reference = findUnset(references, name)
-    const at = (envFile ?? reference)?.at
+    const at = (envFile ?? findUnset(references, name))?.at
     if (!at) return []
-    const isSetEmpty = envFile ? environment?.[name] === '' : reference?.state === 'empty'
     const place = { file: at.file, ...(at.line && { line: at.line }) }
     return {
       name,
       ...(envFile && { env_file }),
       ...place,
-      ...(isSetEmpty && { is_set_empty: true }),
     }
   })
 
@@ -169,10 +174,13 @@ const listPassedThrough = (
       at: keyAt ?? at,
     }))
 
-export const withVariableNames = <Stored extends { variables?: VariableNames | undefined }>(
-  stored: Stored,
-  sources: VariableSources,
-): Stored => {
-  const variables = toVariableNames(sources)
-  return variables.length > 0 ? { ...stored, variables } : stored
+export const withVariableNames = (
+  spec: ServiceSpec,
+  project: LoadedProject,
+  name: string,
+): ServiceSpec => {
+  const own = findServiceSources(project, name)
+  const references = [...own.references, ...findProjectSources(project).references]
+  const variables = toVariableNames({ ...own, references })
+  return variables.length > 0 || name === BACKUP_SERVICE ? { ...spec, variables } : spec
 }

@@ -6,6 +6,7 @@ import { FIXED_EVENT_KEYS, NAMED_EVENT_KEY } from '../../event-names.ts'
 import { text } from '../../keys/value-parsers.ts'
 import { handlerKeys, readEvent } from '../../node-file/handlers.ts'
 import { MAX_PROJECT_HANDLERS } from '../../service/project-handlers.ts'
+import { CALLER_PATTERN } from '../../service/reachable-from.ts'
 import { formatGoDuration } from '../../units.ts'
 import { fieldsOf, recordOf, transform } from '../../yaml/combinators.ts'
 import { boolean, oneOf } from '../../yaml/scalars.ts'
@@ -35,7 +36,16 @@ const clusterName = transform(
   (name, at) => (isClusterName(name) ? name : report(at, `expected ${CLUSTER_NAME_RULE}`)),
 )
 
+const caller = transform(
+  { ...text, schema: { ...text.schema, pattern: CALLER_PATTERN.source } },
+  (name, at) =>
+    CALLER_PATTERN.test(name)
+      ? name
+      : report(at, "expected a project's name, which may end in *, or nodes"),
+)
+
 const commonFields = {
+  reachable_from: listOf(caller),
   on_cut: unlessBlank(oneOf(['both', 'majority'] as const)),
   restart_unhealthy: transform(restartUnhealthy, ({ after, times }) => ({
     after: toDuration(after),
@@ -56,20 +66,23 @@ export const serviceExtension = (context: ParseContext): ValueParser<ServiceExte
       primary,
       backup: serviceBackup,
     },
-    { keepsEmpty: ['backup'] },
+    { keepsEmpty: ['backup', 'reachable_from'] },
   )
 
 export const projectExtension = (context: ParseContext): ValueParser<ProjectExtension> =>
-  struct<ProjectExtension>({
-    ...commonFields,
-    cluster: unlessBlank(clusterName),
-    env_command: envCommand,
-    subnet_pool: subnetPool,
-    handlers: handlers(context),
-    alerts,
-    backup: projectBackup(context),
-    acme_dns: acmeDns(context),
-  })
+  struct<ProjectExtension>(
+    {
+      ...commonFields,
+      cluster: unlessBlank(clusterName),
+      env_command: envCommand,
+      subnet_pool: subnetPool,
+      handlers: handlers(context),
+      alerts,
+      backup: projectBackup(context),
+      acme_dns: acmeDns(context),
+    },
+    { keepsEmpty: ['reachable_from'] },
+  )
 
 const template = ({ resolve }: ParseContext): ValueParser<ComposeTemplate> =>
   transform(

@@ -1,4 +1,4 @@
-// Up to 1.9.4, for running hosts. They ask a peer's labels for each feature, so every host still
+// Up to 1.18.0, for running hosts. They ask a peer's labels for each feature, so every host still
 // advertises these capabilities, which belong to no key.
 
 /** By the released version that first asked for them. */
@@ -14,4 +14,5 @@ export const RELEASED_CAPABILITIES = {
     'upgrade',
     'drains',
   ],
+  '1.18.0': ['missing-variables'],
 } as const

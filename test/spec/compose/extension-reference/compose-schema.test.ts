@@ -26,6 +26,7 @@ top level:
   - cluster: shop
     env_command: sops decrypt secrets.env
     on_cut: majority
+    reachable_from: [blog, shop-pr-*, nodes]
     subnet_pool: 10.99.0.0/16
     restart_unhealthy: { after: 30s, times: 10 }
     handlers:
@@ -56,6 +57,7 @@ top level:
   - { restart_unhealthy: never, acme_dns: { provider: exec, environment: [A=b] } }
 service:
   - on_cut: both
+    reachable_from: []
     restart_unhealthy: 5m
     api: true
     members: { needs: 2 }
@@ -179,6 +181,7 @@ for (const [name, text] of [
   ['top level', 'handlers: { start: ./a.sh }'],
   ['service', 'cluster: shop'],
   ['service', 'on_cut: majorty'],
+  ['service', 'reachable_from: [Blog/web]'],
   ['service', 'api: maybe'],
   ['service', 'restart_unhealthy: 30'],
   ['service', 'autoscale: { min: 0, max: 2, cpu: 60% }'],

@@ -39,11 +39,30 @@ services:
     guide: ['Files and secrets', 'deploy/files-and-secrets.md'],
     rules: 'compose-files.md',
   },
+  reachable_from: {
+    purpose: 'let other projects or nodes call a service',
+    meaning:
+      "The projects that may call the service as `SERVICE.PROJECT.serf`, without sharing a network with it. A name may end in `*`. The word `nodes` stands for the children of node images. A service's value replaces the one at the top level.",
+    type: 'list of projects, or `nodes`',
+    default: 'nobody',
+    example: `
+services:
+  cache:
+    image: redis:7
+    x-serfnode:
+      reachable_from: [blog, shop-pr-*, nodes]`,
+    notes: [
+      'It opens all ports of the service, past the `basic_auth` and `allow` of its routes.',
+      'A change recreates no container, and a rollback keeps the current list.',
+    ],
+    guide: ['Networks and ports', 'deploy/networks.md'],
+    rules: 'networks.md',
+  },
   on_cut: {
     purpose: 'keep a service from running on both sides of a partition',
     meaning:
       "What a service does when the network splits the hosts. With `both`, it may run on each side. With `majority`, it stops on a side with fewer than half of the hosts, and starts 30 s later on a side with more than half. A service's value overrides the one at the top level.",
-    default: '`both`',
+    default: '`both`, and `majority` for a scheduled job',
     example: `
 services:
   worker:
