@@ -26,7 +26,12 @@ export default {
 
 export const shop = (text: string) => ({
   services: {
-    web: { ...serving(text), scale: 2, labels: { tier: 'front' } },
+    web: {
+      ...serving(text),
+      scale: 2,
+      labels: { tier: 'front' },
+      'x-serfnode': { reachable_from: ['nodes'] },
+    },
     vault: { ...serving('vault'), networks: ['back'] },
     balancer: {
       ...idle,
@@ -46,6 +51,7 @@ export const shop = (text: string) => ({
     worker: {
       ...idle,
       command: ['sh', '-c', 'until [ -e /broken ]; do sleep 0.2; done; exit 3'],
+      restart: 'on-failure',
       deploy: on('h2'),
     },
     audit: { ...idle, networks: ['back'], deploy: on('h1'), 'x-serfnode': { api: true } },

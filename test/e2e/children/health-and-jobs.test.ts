@@ -87,7 +87,7 @@ describe('a child that stays unhealthy', () => {
 
   test('is restarted as often as configured', async () => {
     const restart_unhealthy = { after: '1s', times: 1 }
-    const healthcheck = { ...CHECK, test: 'echo no answer; false' }
+    const healthcheck = { ...CHECK, test: 'mkdir /tmp/once 2>&- || { echo no answer; false; }' }
     const yml = JSON.stringify({
       children: { app: { ...sleeper, healthcheck, restart_unhealthy } },
     })

@@ -65,6 +65,7 @@ const composeFile = (text: string): string =>
         environment: { TEXT: 'data' },
         volumes: ['data:/data'],
         expose: ['5432'],
+        'x-serfnode': { reachable_from: ['nodes'] },
       },
     },
     volumes: { data: {} },

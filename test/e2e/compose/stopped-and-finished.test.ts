@@ -183,7 +183,7 @@ describe('stopped and finished replicas on two hosts', { skip: noLab() }, () => 
       image: BASE,
       command: 'false',
       restart: 'always',
-      healthcheck: check('false'),
+      healthcheck: check('mkdir /tmp/once'),
     }
     const waiting = { ...idle, depends_on: { crashing: { condition: 'service_healthy' } } }
     await define({ ...SERVICES, crashing, waiting })

@@ -36,7 +36,7 @@ describe('a shop with one PostgreSQL, and a blog that uses it too', { skip: noLa
           environment: { POSTGRES_HOST_AUTH_METHOD: 'trust' },
           expose: ['5432'],
           volumes: ['data:/var/lib/postgresql/data', './exports:/exports'],
-          'x-serfnode': { backup },
+          'x-serfnode': { backup, reachable_from: ['blog'] },
         },
         migrate: {
           ...bash(

@@ -47,9 +47,14 @@ const service = (name: string, host: string | undefined, options: object = {}) =
 
 const SHOP = {
   services: {
-    app: service('app', 'h1', { networks: ['default', 'back'], links: ['db:primary'] }),
+    app: service('app', 'h1', {
+      networks: ['default', 'back'],
+      links: ['db:primary'],
+      'x-serfnode': { reachable_from: ['bl*'] },
+    }),
     db: service('db', 'h2', {
       hostname: 'keeper',
+      'x-serfnode': { reachable_from: ['nodes'] },
       networks: { default: { aliases: ['DB.example.test', 'search'] } },
     }),
     web: service('web', undefined, { networks: { default: { aliases: ['search'] } } }),
@@ -159,9 +164,11 @@ describe('names and isolation on two hosts', { skip: noLab() }, () => {
     assert.deepEqual(await dig('blog-reader-1', 'feed'), [await addressOf('blog-feed-1')])
   })
 
-  test('another project reaches a service on a default network', async () => {
+  test('another project reaches only a service that names it', async () => {
     await untilEqual(() => call('blog-reader-1', 'app.shop.serf'), 'app')
-    assert.equal(await call('blog-reader-1', 'db.shop'), 'db')
+    assert.equal(await call('blog-reader-1', 'app.shop'), 'app')
+    for (const name of ['db.shop.serf', 'web.shop.serf'])
+      assert.equal(await call('blog-reader-1', name), 'unknown')
   })
 
   test('services and nodes reach each other by name, except on an internal network', async () => {
@@ -185,7 +192,8 @@ describe('names and isolation on two hosts', { skip: noLab() }, () => {
         await untilEqual(() => call(container, name), 'cache')
     }
     await untilEqual(() => call('cache', 'db.shop.serf'), 'db')
-    assert.equal(await call('cache', 'vault.shop.serf'), 'unknown')
+    for (const name of ['vault.shop.serf', 'app.shop.serf'])
+      assert.equal(await call('cache', name), 'unknown')
     assert.deepEqual(await dig('shop-vault-1', 'cache', 'db.shop.serf'), ['ENOTFOUND', 'ENOTFOUND'])
   })
 

@@ -50,34 +50,23 @@ describe('what up shows', { skip: noLab() }, () => {
     assert.deepEqual(await replicasOn([h1]), replicas)
   })
 
-  test('is in a dry run the variables and the receiver that a colleague would lose', async () => {
-    const { stdout, stderr } = await up({}, '--dry-run')
+  test('is in a dry run the receiver that a colleague would lose', async () => {
+    const { stdout } = await up({}, '--dry-run', '--allow-empty=TEXT,HOOK')
     assert.match(stdout, /^would remove the alert receiver webhook at 127.0.0.1:9$/m)
-    assert.match(stderr, /compose.yaml:1: TEXT had a value.*\n.*HOOK had a value/)
   })
 
-  test('is a question on a terminal, and a no changes nothing', async () => {
-    using terminal = await commandOnTerminal(h1, UP, HOME)
-    await untilMatch(terminal.output, /Deploy without TEXT, HOOK\? \[y\/N\]/)
-    terminal.type('\n')
-    assert.equal(await terminal.ended, 1)
-    assert.equal((await up(SECRETS, '--dry-run')).stdout, 'shop would not change\n')
-  })
-
-  test('is a refusal without a terminal, since the cluster is new', async () => {
-    const { code, stderr } = await commandOn(h1, UP, HOME)
-    assert.match(stderr, /nothing was deployed\n.*set TEXT, HOOK in/)
+  test('is a refusal of variables that have lost their values', async () => {
+    const { code, stderr } = await commandOn(h1, [...UP, '--yes'], { ...HOME, TEXT: '' })
+    assert.match(stderr, /compose.yaml:1: TEXT had a value.*\n.*HOOK had a value.*empty TEXT,HOOK/s)
     assert.equal(code, 1)
     assert.equal((await up(SECRETS, '--dry-run')).stdout, 'shop would not change\n')
   })
 
-  test('is a row for each service, after a yes to each question', async () => {
+  test('is a row for each service, after a yes to its question', async () => {
     await h1.write(SHOP_FILE, shop(VARIABLE, {}))
-    using terminal = await commandOnTerminal(h1, UP, HOME)
-    for (const question of [/Deploy without/, /Remove\?/]) {
-      await untilMatch(terminal.output, question)
-      terminal.type('y\n')
-    }
+    using terminal = await commandOnTerminal(h1, [...UP, '--allow-empty=TEXT,HOOK'], HOME)
+    await untilMatch(terminal.output, /Remove\?/)
+    terminal.type('y\n')
     assert.equal(await terminal.ended, 0, terminal.output())
     const shown = stripVTControlCharacters(terminal.output())
     assert.match(shown, /✔ old +\d+s +removed.*updating.*✔ web +1\/1 +\d+s +ready/s)
@@ -86,13 +75,7 @@ describe('what up shows', { skip: noLab() }, () => {
   test('misses a variable again only when a rollback has brought it back', async () => {
     assert.doesNotMatch((await up({})).stderr, /had a value/)
     await run(h1, 'rollback', 'shop/web')
-    assert.match((await up({ TEXT: '' })).stderr, /TEXT had a value.*deployed web/s)
-  })
-
-  test('is only a warning with missing_variables=warn', async () => {
-    await up(SECRETS)
-    await run(h1, 'host', 'set', 'missing_variables=warn')
-    assert.match((await up({})).stderr, /TEXT had a value.*deployed web/s)
+    assert.match((await commandOn(h1, UP, HOME)).stderr, /TEXT had a value.*nothing was deployed/s)
   })
 
   test('outlasts the down of another app of the same name', async () => {

@@ -257,13 +257,6 @@ describe(`serfnode upgrade, on hosts of ${OLD} that joined in three ways`, {
     assert.equal(await h1.docker('exec', 'restored-db-1', 'cat', '/rows/table'), 'row')
   })
 
-  test('leaves missing_variables to the user, and doctor recommends it until it is set', async () => {
-    const advice = async () => /host set \S+/.exec((await commandOn(h1, ['doctor'])).stdout)?.[0]
-    assert.equal(await advice(), 'host set missing_variables=refuse')
-    await run(h1, 'host', 'set', 'missing_variables=refuse')
-    assert.equal(await advice(), undefined)
-  })
-
   test('--routers replaces a router, and new hosts wait for a node that starts slowly', async () => {
     const slow = `RUN sed -i '1a sleep 15' /usr/lib/serfnode/entry`
     await stage(h2, `${slow}\nLABEL ${PACKAGES_LABEL}=${new Date().toISOString()}`)
