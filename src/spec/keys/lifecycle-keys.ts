@@ -39,7 +39,7 @@ export const LIFECYCLE_KEYS = {
   restart: {
     parser: (compose) => compose.restart,
     support: partial(
-      'the default is `on-failure`: a service is restarted when it fails, but not when it exits with code 0. For a [job](../deploy/jobs.md) the default is `no`, and `always` means `on-failure`',
+      'without it, [a server is restarted when it fails, and a script runs once](lifecycle.md#without-restart). For a [job](../deploy/jobs.md) the default is `no`, and `always` means `on-failure`',
     ),
     child: {
       parser: restart,

@@ -78,7 +78,7 @@ services:
   restart_unhealthy: {
     purpose: 'say when an unhealthy replica is restarted',
     meaning:
-      "When a replica that fails its health check is restarted. A duration is short for `{ after: DURATION }`, and `never` for `{ times: 0 }`. A service's value replaces the one at the top level.",
+      "When a replica that was healthy, and now fails its health check, is restarted. A duration is short for `{ after: DURATION }`, and `never` for `{ times: 0 }`. A service's value replaces the one at the top level.",
     type: 'duration, `never` or map',
     default: '`{ after: 1m, times: 3 }`',
     example: `

@@ -96,7 +96,7 @@ services:
   api: {
     purpose: "let a service call Serfnode's API",
     meaning:
-      "Lets each replica call the HTTP API and Consul's API on its host. The replica gets `SERFNODE_API_URL` and a token of its own in `SERFNODE_API_TOKEN`. By default that token can read the output of all projects, send events and write shared values.",
+      "Lets each replica call the HTTP API and Consul's API on its host. The replica gets `SERFNODE_API_URL` and a token of its own in `SERFNODE_API_TOKEN`. That token shows only its own project. By default it can also send events and write shared values.",
     default: '`false`',
     example: `
 services:
