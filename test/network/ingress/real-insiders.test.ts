@@ -24,7 +24,7 @@ describe('who is inside', () => {
     const routes = ['a.internal', 'a.localhost', 'a.home.arpa', 'a.test'].map((name) =>
       proxy.route(`http://${name}`),
     )
-    routes.push(proxy.route('http://b.internal', { allow: ['0.0.0.0/0', 'fd00::/8'] }))
+    routes.push(proxy.route('http://b.internal', { allow: ['0.0.0.0/0', '::/0'] }))
     await proxy.load({
       routes,
       settings: trusting(`${proxy.gateway}/32`),

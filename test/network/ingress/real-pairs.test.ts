@@ -1,4 +1,4 @@
-// @test tier=fast needs=docker
+// @test tier=slow needs=docker
 // The real proxy with each pair of a route's keys, and with two releases behind it.
 
 import assert from 'node:assert/strict'
