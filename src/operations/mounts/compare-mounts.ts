@@ -78,7 +78,8 @@ const compareTargets = (holder: MountHolder, service: NextService): MountChange[
   })
 }
 
-const listNextMounts = (
+/** With the paths that the holder's host would mount. */
+export const listNextMounts = (
   { spec, imageVolumes, plans }: NextService,
   { hostId, mounts }: MountHolder,
 ) => {

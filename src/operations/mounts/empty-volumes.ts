@@ -10,13 +10,15 @@ import { parseCopyName } from '../../spec/service/volume-copies.ts'
 import {
   compareMounts,
   isData,
+  listNextMounts,
   type MountChange,
   type MountHolder,
   type NextService,
 } from './compare-mounts.ts'
 import type { MountDeps } from './mount-deps.ts'
-import { isNewVolume, listMountSources, type MountSource } from './mount-sources.ts'
+import { isNewVolume, type MountSource, withInherited } from './mount-sources.ts'
 import { scanHost } from './observe-holders.ts'
+import { unique } from './path-facts.ts'
 
 type Services = Readonly<Record<string, NextService>>
 
@@ -39,7 +41,8 @@ export const findEmptySwaps = async (
   const idle = Object.entries(services).filter(
     ([name, { spec }]) =>
       !holders.some(({ service, isPartial }) => service === name && !isPartial) &&
-      (spec.members ?? spec.placement).volumes.some((volume) => !recorded.includes(volume)),
+      ((spec.members ?? spec.placement).volumes.some((volume) => !recorded.includes(volume)) ||
+        listDropped(project, name, deps).length > 0),
   )
   const direct = changes.filter(involvesVolume)
   if (idle.length + direct.length === 0) return []
@@ -56,7 +59,8 @@ export const findEmptySwaps = async (
     ...idle.flatMap(([name, next]) => listIdleChanges(project, name, next, volumes, deps)),
   ].filter(({ to }) => to && !hasOwnStorage(project, to))
   const verdicts = await Promise.all(candidates.map((each) => losesContent(each, volumes, deps)))
-  return candidates.filter((_, index) => verdicts[index])
+  const losses = candidates.filter((_, index) => verdicts[index])
+  return [...new Map(losses.map((each) => [`${each.service} ${each.from?.name}`, each])).values()]
 }
 
 const involvesVolume = ({ from, to, held }: MountChange): boolean =>
@@ -75,70 +79,75 @@ const hasOwnStorage = ({ volumes = {} }: LoadedProject, mount: MountSource): boo
       name === volumeOf(mount) && (driver !== 'local' || driver_opts),
   )
 
+const isMounted = (project: LoadedProject, volume: string): boolean =>
+  Object.values({ ...project.source.inactiveServices, ...project.services })
+    .flatMap(({ volumes = [] }) => volumes)
+    .map(({ source = '' }) => project.volumes?.[source]?.name ?? `${project.name}_${source}`)
+    .includes(inFile(volume))
+
+/** The records of the named volumes that a service had, and that the file no longer mounts. */
+const listDropped = (project: LoadedProject, service: string, { cluster }: MountDeps) =>
+  (cluster.volumes ?? []).filter(
+    (each) =>
+      each.project === project.name &&
+      each.service === service &&
+      !each.number &&
+      !isMounted(project, each.name),
+  )
+
 /**
- * Without a container, only an anonymous volume knows where it was mounted. Any named one counts that has left the
- * file, unless it is known to be another service's.
+ * Without a container, only an anonymous volume knows where it was mounted. So a named one that the service had
+ * counts for any mount that may be new. One of an unknown service counts only for a new named volume.
  */
 const listIdleChanges = (
   project: LoadedProject,
   service: string,
   next: NextService,
   volumes: VolumeLists,
-  { cluster }: MountDeps,
+  deps: MountDeps,
 ): MountChange[] => {
+  const { hosts, volumes: records = [] } = deps.cluster
   const existing = [
     ...[...volumes.values()].flat().map(({ Name }) => Name),
-    ...(cluster.volumes ?? []).map(({ name }) => name),
+    ...records.map(({ name }) => name),
   ].map(inFile)
-  const to = listMountSources(next.spec.host, []).find(
-    (mount) =>
-      mount.type === 'volume' &&
-      mount.name &&
-      !mount.isReadOnly &&
-      !existing.includes(volumeOf(mount)),
-  )
-  if (!to) return []
-  const mounted = Object.values({ ...project.source.inactiveServices, ...project.services })
-    .flatMap(({ volumes = [] }) => volumes)
-    .map(({ source = '' }) => project.volumes?.[source]?.name ?? `${project.name}_${source}`)
-  const records = (cluster.volumes ?? []).filter(
-    (each) => each.project === project.name && !each.number,
-  )
-  const hostIds = new Set([...volumes.keys(), ...records.map(({ host }) => host)])
-  return [...hostIds].flatMap((hostId) => {
+  const dropped = listDropped(project, service, deps)
+  return unique([...volumes.keys(), ...dropped.map(({ host }) => host)]).flatMap((hostId) => {
     const host =
-      cluster.hosts.find(({ id }) => id === hostId)?.name ??
-      (hostId ? 'a removed host' : 'this host')
+      hosts.find(({ id }) => id === hostId)?.name ?? (hostId ? 'a removed host' : 'this host')
     const listed = volumes.get(hostId) ?? []
-    const unrecorded = listed.filter(
-      ({ Name, Labels }) =>
-        Labels[COMPOSE_PROJECT_LABEL] === project.name &&
-        !parseCopyName(Name) &&
-        !cluster.volumes?.some(({ name }) => name === Name),
-    )
-    const named = [
-      ...records.flatMap((each) =>
-        each.host === hostId && each.service === service ? each.name : [],
-      ),
-      ...unrecorded.map(({ Name }) => Name),
-    ].filter((name) => !mounted.includes(inFile(name)))
-    const anonymous = findLeftoverVolumes(listed)
+    const mounts = findLeftoverVolumes(listed)
       .filter(
         ({ child = '' }) =>
           replicaService(replicaKeyOfId(child)) === toServiceKey(project.name, service),
       )
       .map(({ name, target, byImage }): MountSource => ({ type: 'volume', name, target, byImage }))
     const place = { service, hostId, host }
-    return [
-      ...named.map((name) => ({
+    const holder = { ...place, mounts, isPartial: true }
+    const fresh = withInherited(listNextMounts(next, holder), mounts)
+      .filter((each, _, all) => each === all.find(({ target }) => target === each.target))
+      .filter(
+        (each) => isData(each) && !each.isReadOnly && !existing.includes(inFile(volumeOf(each))),
+      )
+    const named = fresh.filter(({ type, name }) => type === 'volume' && name)
+    const unrecorded = listed.filter(
+      ({ Name, Labels }) =>
+        Labels[COMPOSE_PROJECT_LABEL] === project.name &&
+        !parseCopyName(Name) &&
+        !isMounted(project, Name) &&
+        !records.some(({ name }) => name === Name),
+    )
+    const replace = (name: string, successors: readonly MountSource[]): MountChange[] =>
+      successors.map((to) => ({
         ...place,
         target: to.target,
-        from: { type: 'volume' as const, name, target: '' },
+        from: { type: 'volume', name, target: '' },
         to,
-      })),
-      ...compareMounts({ ...place, mounts: anonymous, isPartial: true }, next).filter(
-        involvesVolume,
-      ),
+      }))
+    return [
+      ...dropped.flatMap((each) => (each.host === hostId ? replace(each.name, fresh) : [])),
+      ...unrecorded.flatMap(({ Name }) => replace(Name, named)),
+      ...compareMounts(holder, next).filter(involvesVolume),
     ]
   })
 }

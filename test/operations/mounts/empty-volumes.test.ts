@@ -58,6 +58,14 @@ describe('an empty volume in place of one with content', () => {
     await assert.rejects(up(['two:/data'], DRY), REFUSAL)
   })
 
+  for (const mount of ['/data', './new:/data'])
+    test(`is refused after a down as ${mount}`, async (t) => {
+      const { up, down, record } = await deploy(t)
+      await down()
+      record()
+      await assert.rejects(up([mount], DRY), REFUSAL)
+    })
+
   test('is refused while the host of the data is away', async (t) => {
     const { up, down, record, state, h1 } = await deploy(t)
     await down()
