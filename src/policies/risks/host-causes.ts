@@ -9,7 +9,11 @@ import { checkPaths } from '../../scheduler/mounted-paths.ts'
 import { computeLoads } from '../../scheduler/scoring.ts'
 import type { HostRecord, ServiceRecord } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
-import { bindsOthersToQuorum, type PlacementConstraint } from '../../spec/service/service-spec.ts'
+import {
+  bindsOthersToQuorum,
+  needsQuorum,
+  type PlacementConstraint,
+} from '../../spec/service/service-spec.ts'
 import { constraintCapability, selectsHosts } from '../../spec/versions/capabilities.ts'
 import type { RiskCause, StrandedUnit } from './cause.ts'
 import { findResourceCauses } from './resource-causes.ts'
@@ -31,8 +35,9 @@ export const findHostCauses = (
       return host ? [checkCandidate(unit, { hostId, host, state })] : []
     })
     .sort((a, b) => a.length - b.length)
+  const specs = listSpecs(state, unit.serviceKeys)
   const lacksQuorum =
-    quorumMargin(liveness) <= 0 && listSpecs(state, unit.serviceKeys).some(bindsOthersToQuorum)
+    quorumMargin(liveness) <= 0 && (specs.some(bindsOthersToQuorum) || specs.every(needsQuorum))
   return lacksQuorum ? [...fewest, { code: 'quorum' }] : fewest
 }
 

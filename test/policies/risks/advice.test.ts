@@ -174,6 +174,12 @@ describe("after following the advice, a service survives its host's death", () =
     await sim.assertSurvives('app')
   })
 
+  test('for a scheduled job on two hosts', async () => {
+    const sim = await openCluster(2)
+    await sim.deploy(app({ 'x-serfnode': { schedule: '0 3 * * *' } }))
+    assert.deepEqual(sim.causes(), ['quorum'])
+  })
+
   for (const [causes, file] of [
     [['quorum', 'quorum'], app({ 'x-serfnode': { on_cut: 'majority' } })],
     [['two-hosts', 'quorum'], app(DATA, PROTECTED)],
