@@ -123,7 +123,7 @@ describe('the shop on three servers with a firewall, two interfaces and the newe
     await shell(`serfnode stop web worker
       serfnode exec -T db pg_dump -U postgres --format=custom postgres >shop.dump
       serfnode down db
-      serfnode up db`)
+      serfnode up db --allow-new-volumes`)
     await shell(`serfnode exec -T db on-primary pg_restore --exit-on-error --dbname=postgres <shop.dump
       serfnode up`)
     assert.deepEqual((await customer.endStep('change to the recipe')).lost, [])
