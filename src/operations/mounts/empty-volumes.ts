@@ -163,11 +163,15 @@ const losesContent = async (
     const source = mount.type === 'path' ? mount.name : volumeOf(mount)
     const engine = deps.engines.find(({ hostId = '' }) => hostId === id)
     if (!engine || !volumes.has(id))
-      return mount === from || deps.cluster.volumes?.some(({ name }) => name === source) === true
+      return (
+        mount === from ||
+        (deps.cluster.volumes ?? []).some(({ name, host }) => name === source && host === id)
+      )
     if (mount.type !== 'path' && !volumes.get(id)?.some(({ Name }) => Name === source)) return false
     return (await scanHost(engine, [source], deps))?.scans.get(source)?.hasContent ?? true
   }
-  const hosts = to?.type === 'path' ? [hostId] : [...new Set([hostId, ...volumes.keys()])]
+  const others = to?.type === 'path' ? [] : deps.cluster.hosts.map(({ id }) => id)
+  const hosts = unique([hostId, ...others])
   const filled = await Promise.all(hosts.map((id) => hasContent(to, id)))
   return !filled.includes(true) && hasContent(from, hostId)
 }

@@ -38,6 +38,20 @@ describe("a replica's token", () => {
       assert.deepEqual([status, /shop/.test(text)], [200, false], text)
     })
 
+  test('lists the replicas and the containers of its project, and no others', async (t) => {
+    const { call, node } = await open(t)
+    node.updateStatus({
+      children: ['shop', 'blog'].map((name) => child(name, { container: `${name}-web-1` })),
+    })
+    const list = async (project: string, path: string) =>
+      JSON.parse((await call(project, `/v1/${path}`)).text)[path].length
+    assert.deepEqual([await list('shop', 'children'), await list('blog', 'children')], [1, 0])
+    assert.deepEqual(
+      [(await list('shop', 'replicas')) > 0, await list('blog', 'replicas')],
+      [true, 0],
+    )
+  })
+
   test('neither reads nor restarts the containers of another project', async (t) => {
     const { call, node } = await open(t)
     assert.equal((await call('shop', '/v1/children/web/logs')).status, 200)

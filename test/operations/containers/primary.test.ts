@@ -4,6 +4,7 @@ import {
   findExecContainer,
   findServiceContainer,
 } from '../../../src/operations/containers/exec-target.ts'
+import { findPrimaryNumber } from '../../../src/operations/containers/primary.ts'
 import { selectReplicas } from '../../../src/operations/containers/replicas.ts'
 import { createStockedHost, hostView } from '../../cli/stocked-host.ts'
 
@@ -42,6 +43,18 @@ describe('a service with a primary', () => {
     for (const name of [exec('db.1'), exec('db', 1), composeExec(1)])
       assert.equal(await name, 'shop-db-1')
     assert.deepEqual(await forward(), [2])
+  })
+
+  test("is not another's, and its only replica needs no check", () => {
+    const replica = (key: string, number: number, primary?: boolean) => {
+      const [project, service] = key.split('/')
+      return { project, service, number, primary }
+    }
+    const others = [replica('blog/db', 3, true), replica('shop/queue', 4, true)]
+    const find = (...own: object[]) =>
+      findPrimaryNumber({ replicas: [...others, ...own] } as never, 'shop', 'db')
+    assert.equal(find(replica('shop/db', 1), replica('shop/db', 2)), undefined)
+    assert.equal(find(replica('shop/db', 2, false)), 2)
   })
 
   test('means no standby while there is none', async (t) => {

@@ -37,6 +37,8 @@ type UpOptions = ChangeRules & {
   /** Further keys of the service `db`, and further services. */
   db?: object
   services?: object
+  /** Further keys of the volume `two`. */
+  two?: object
   imageVolumes?: string[]
   files?: string[]
   /** The services to deploy, if not all. */
@@ -119,7 +121,7 @@ export const openFolderCluster = async (t: TestContext, { isOnHost = false } = {
     const text = JSON.stringify({
       name: 'shop',
       services: { db: { image: 'app', volumes, ...options.db }, ...options.services },
-      volumes: { one: {}, two: {} },
+      volumes: { one: {}, two: { ...options.two } },
     })
     put(join(checkout, folder, 'compose.yaml'), text)
     const project = await loadProject(text, { folder: join(directory, folder) })

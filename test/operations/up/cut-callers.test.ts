@@ -24,11 +24,13 @@ describe('the first up of a service that 1.18.0 has left open', () => {
         replica('shop', 'db', '10.1.0.5'),
         replica('shop', 'web', '10.1.0.6'),
         replica('wiki', 'app', '10.2.0.5'),
+        replica('news', 'db', '10.3.0.5'),
+        replica('serfnode-ingress', 'proxy', '10.4.0.5'),
       ],
     }
-    const connect = async (client: string): Promise<void> => {
+    const connect = async (client: string, server = '10.1.0.5'): Promise<void> => {
       await host.run('serfnode-router', {})
-      const stdout = `tcp 6 9 ESTABLISHED src=${client} dst=10.2.7.1 sport=1 dport=2 src=10.1.0.5 dst=10.1.7.2 sport=2`
+      const stdout = `tcp 6 9 ESTABLISHED src=${client} dst=10.2.7.1 sport=1 dport=2 src=${server} dst=10.1.7.2 sport=2`
       Object.assign(host.docker, { exec: async () => ({ exitCode: 0, stdout, stderr: '' }) })
     }
     return { ...shop, connect }
@@ -57,6 +59,29 @@ describe('the first up of a service that 1.18.0 has left open', () => {
     await connect('10.2.0.5')
     await refuses(DB, /reachable_from: \[wiki\]/)
     await up(`${DB}x-serfnode: { reachable_from: [] }\n`)
+  })
+
+  for (const [title, client, server] of [
+    ['from the internet', '203.0.113.9', '10.1.0.5'],
+    ['from the HTTPS proxy', '10.4.0.5', '10.1.0.5'],
+    ['to another service', '10.2.0.5', '10.1.0.6'],
+    ["to another project's db", '10.2.0.5', '10.3.0.5'],
+  ] as const)
+    test(`takes no connection ${title} for a caller`, async (t) => {
+      const { up, connect } = await open(t)
+      await connect(client, server)
+      await up(DB)
+    })
+
+  test('takes no service for a caller that shares a network with it', async (t) => {
+    const { up, sim, specOf } = await open(t)
+    const db = specOf('db')
+    sim.up(
+      'h1',
+      { app: { ...db, container: { ...db.container, Env: ['A=db.shop.serf'] } } },
+      'news',
+    )
+    await up(DB)
   })
 
   test('refuses in a cluster with node images', async (t) => {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, type TestContext, test } from 'node:test'
+import { mayRun } from '../../../../src/scheduler/ingress/earlier-guards.ts'
 import { computeProxyDigest } from '../../../../src/scheduler/ingress/proxy-digest.ts'
 import { readRoutes } from '../../../../src/scheduler/ingress/routes.ts'
 import { rollbackService } from '../../../../src/scheduler/releases/roll-back.ts'
@@ -24,7 +25,7 @@ describe('a way past the guard of a route', () => {
       routed(
         'web',
         `{ url: a.test, port: 3000, ${ALLOW} }`,
-        'image: app, ports: ["127.0.0.1:8080:3000", "2222:22"]',
+        'image: app, ports: ["127.0.0.1:8080:3000", "2222:22", "3000:3000/udp"]',
       ),
     )
   })
@@ -62,6 +63,19 @@ describe('a way past the guard of a route', () => {
   })
 })
 
+describe('another route is no way past a guard', () => {
+  for (const [title, routes] of [
+    ['on a whole name', `${guarded('a.test')}, b.test`],
+    ['at another port', `${guarded('a.test/admin')}, { url: b.test, port: 9 }`],
+    [
+      'whose path the app does not see',
+      `{ url: a.test/admin, strip_path: true, ${ALLOW} }, b.test`,
+    ],
+  ])
+    test(`${title}`, async (t) =>
+      void (await (await openRoutedHost(t)).up(routed('web', `[${routes}]`))))
+})
+
 describe('a guard that an update removes', () => {
   const update = async (
     t: TestContext,
@@ -85,6 +99,9 @@ describe('a guard that an update removes', () => {
     [guarded('a.test'), 'a.test', 'a.test'],
     [`[a.test, ${guarded('a.test/admin')}]`, 'a.test', 'a.test/admin'],
     [guarded('a.test'), 'b.test', 'b.test'],
+    [`[${guarded('a.test')}, b.test]`, '[a.test, b.test]', 'a.test'],
+    [guarded('a.test'), '[a.test, b.test]', 'a.test'],
+    [`[${guarded('a.test')}, b.test]`, '[b.test, c.test]', 'c.test'],
   ] as const)
     test(`holds at ${held} while the old release runs, and again after a rollback`, async (t) => {
       const { sim, listGuarded, digest, up } = await update(t, before, after)
@@ -97,6 +114,42 @@ describe('a guard that an update removes', () => {
       sim.run(20_000)
       assert.deepEqual(listGuarded(), [held])
     })
+
+  test('gives way at once to a new guard', async (t) => {
+    const { table, sim } = await update(t, guarded('a.test'), '{ url: a.test, allow: [192.0.2.2] }')
+    const [route] = readRoutes(table, sim.host('h1').view!.state)
+    assert.deepEqual(route?.allow, ['192.0.2.2/32'])
+  })
+
+  test('leaves the keys of the new route to its own path', async (t) => {
+    const after = '{ url: a.test, redirect_from: [www.a.test] }'
+    const { table, sim } = await update(t, `[a.test, ${guarded('a.test/admin')}]`, after)
+    const routes = readRoutes(table, sim.host('h1').view!.state)
+    assert.deepEqual(
+      routes.map(({ path, redirect_from, allow, users }) => [path, redirect_from, allow, users]),
+      [
+        ['', ['www.a.test'], undefined, undefined],
+        ['/admin', undefined, ['192.0.2.1/32'], undefined],
+      ],
+    )
+  })
+
+  test('holds while any host reports a container of its release', () => {
+    const endpoint = (service: string, version: string) => ({
+      claims: {},
+      network: { endpoints: [{ id: `${service}/1/${version}`, service }] },
+    })
+    const claim = (service: string, version: string) => ({
+      claims: { [`${service}/1`]: { report: { version } } },
+    })
+    const runsOn = (host: object) =>
+      mayRun('shop/web', 'old', { services: new Map(), hosts: new Map([['h2', host]]) } as never)
+    for (const host of [endpoint, claim])
+      assert.deepEqual(
+        [host('shop/web', 'old'), host('shop/web', 'new'), host('shop/web2', 'old')].map(runsOn),
+        [true, false, false],
+      )
+  })
 
   test('goes at once if the containers stay', async (t) =>
     assert.deepEqual(
@@ -116,7 +169,18 @@ describe('a service in trusted_proxies', () => {
     const { up, actions } = await openRoutedHost(t)
     await up(web() + tunnel())
     await assert.rejects(actions.updateSettings({ trusted_proxies: 'shop/tunnel' }), IMPOSTOR)
-    await up(web(', cap_drop: [NET_RAW]') + tunnel())
+    for (const keys of ['privileged: true', 'cap_add: [NET_ADMIN]']) {
+      await up(web(`, cap_drop: [NET_RAW], ${keys}`) + tunnel())
+      await assert.rejects(actions.updateSettings({ trusted_proxies: 'shop/tunnel' }), IMPOSTOR)
+    }
+    await up(web(', cap_drop: [NET_RAW], cap_add: [CHOWN]') + tunnel())
+    await actions.updateSettings({ trusted_proxies: 'shop/tunnel' })
+  })
+
+  test('may share an internal network, from which it cannot call its host', async (t) => {
+    const { up, actions } = await openRoutedHost(t)
+    const networks = 'networks: { own: {}, back: { internal: true } }\n'
+    await up(web(', networks: [default, back]') + tunnel(', networks: [own, back]') + networks)
     await actions.updateSettings({ trusted_proxies: 'shop/tunnel' })
   })
 
