@@ -49,6 +49,7 @@ services:
   worker:
     <<: *app
     command: python3 worker.py
+    restart: on-failure
     depends_on:
       migrate: { condition: service_completed_successfully }
 

@@ -67,6 +67,7 @@ services:
 services:
   worker:
     image: my_worker
+    restart: on-failure
     x-serfnode:
       on_cut: majority`,
     notes: [
