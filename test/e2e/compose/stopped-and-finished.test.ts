@@ -183,7 +183,7 @@ describe('stopped and finished replicas on two hosts', { skip: noLab() }, () => 
       image: BASE,
       command: 'false',
       restart: 'always',
-      healthcheck: check('mkdir /tmp/once'),
+      healthcheck: check('false'),
     }
     const waiting = { ...idle, depends_on: { crashing: { condition: 'service_healthy' } } }
     await define({ ...SERVICES, crashing, waiting })
@@ -197,7 +197,7 @@ describe('stopped and finished replicas on two hosts', { skip: noLab() }, () => 
   test('an unhealthy replica is restarted as restart_unhealthy says', async () => {
     const sick = recording('sick', IDLE, {
       restart: 'no',
-      healthcheck: check('false'),
+      healthcheck: check('mkdir /tmp/once'),
       'x-serfnode': { restart_unhealthy: { after: '1s', times: 1 } },
     })
     await define({ ...SERVICES, sick })

@@ -69,7 +69,10 @@ describe('the views of a cluster', { skip: noLab() }, () => {
     ;[h1, h2] = [lab.host('h1'), lab.host('h2')]
     const worker = script(`${waitFor('/crash')}; sleep 11; echo queue is gone; exit 3`)
     // Otherwise a slow restart of its host's node moves it, and its new container does not crash.
-    await h1.write(BATCH_FILE, JSON.stringify({ services: { worker: { ...worker, ...on('h1') } } }))
+    await h1.write(
+      BATCH_FILE,
+      JSON.stringify({ services: { worker: { ...worker, ...on('h1'), restart: 'always' } } }),
+    )
     await run(h1, 'up', '-f', BATCH_FILE)
     assert.match(
       await run(h1, 'ps'),

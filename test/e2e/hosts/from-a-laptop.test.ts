@@ -77,19 +77,14 @@ describe('a cluster that is run from a laptop', { skip: noLab() }, () => {
     assert.match(await serfnode('host ls'), new RegExp(`^h3 +up .* ${VERSION} +${h3.address}`, 'm'))
   })
 
-  test('a colleague connects with one address, and is asked before deploying without .env', async () => {
+  test('a colleague connects with one address, and cannot deploy without .env', async () => {
     const colleague = 'XDG_CONFIG_HOME=/srv/colleague'
     await laptop.shell(`${colleague} serfnode context add root@${h2.address}`)
     const up = await laptop.terminal(
       `/usr/bin/env ${colleague} serfnode up --env-file /dev/null -c shop`,
     )
-    await untilMatch(up.output, /Deploy without HOOK\?/)
-    up.type('\n')
     assert.equal(await up.ended, 1)
-    assert.match(
-      await serfnode('up --env-file /dev/null', 1),
-      /HOOK had a value.*nothing was deployed/s,
-    )
+    assert.match(up.output(), /HOOK had a value.*nothing was deployed/s)
     assert.match(await serfnode('up --dry-run'), /shop would not change/)
   })
 

@@ -94,7 +94,10 @@ describe('three hosts with alerts and scheduled jobs', { skip: noLab() }, () => 
     })
     await deploy({
       db: { ...serving('db'), volumes: ['data:/data'] },
-      worker: script('until [ -e /tmp/crash ]; do sleep 0.5; done; echo "<b>no</b> queue"; exit 1'),
+      worker: {
+        ...script('until [ -e /tmp/crash ]; do sleep 0.5; done; echo "<b>no</b> queue"; exit 1'),
+        restart: 'always',
+      },
       broken: yearly('echo first; echo second; exit 3'),
       endless: yearly('trap "exit 0" TERM; echo busy; sleep 600 & wait', { timeout: '8s' }),
     })

@@ -130,7 +130,13 @@ describe('the releases of a project', { skip: noLab() }, () => {
     const deploy = async (edition: string, command: string) => {
       const build = { dockerfile_inline: `FROM ${BASE}\nENV EDITION=${edition}\nCMD ${command}` }
       const healthcheck = { test: 'true', interval: '1s' }
-      const app = { build, healthcheck, stop_signal: 'SIGKILL', volumes: ['data:/data'] }
+      const app = {
+        build,
+        healthcheck,
+        stop_signal: 'SIGKILL',
+        volumes: ['data:/data'],
+        deploy: { update_config: { failure_action: 'rollback' } },
+      }
       await h1.write(file, JSON.stringify({ services: { app }, volumes: { data: {} } }))
       return commandOn(h1, ['up', '-f', file, '--build'], { ...ENV, DOCKER_BUILDKIT: '1' })
     }

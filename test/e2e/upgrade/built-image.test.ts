@@ -98,7 +98,7 @@ describe('serfnode upgrade, on a bare server that 1.9.4 has set up', { skip: noL
 
   test('keeps the saved logs, the names of variables, and the deploys', async () => {
     assert.match(await shell('serfnode logs --previous web'), /release 1.*started with one/s)
-    assert.match(await shell('serfnode up --dry-run'), /TEXT had a value/)
+    assert.match(await shell('! serfnode up --dry-run'), /TEXT had a value/)
     await shell('serfnode rollback --yes')
     assert.match(await host.exec('docker logs shop-web-1'), /started with one/)
   })
