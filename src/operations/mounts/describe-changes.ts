@@ -40,7 +40,7 @@ const describeEmptyVolume = ({ service, host, target, from, to }: MountChange): 
 export const adviseOfSwap = (change: MountChange): NextStep[] => [
   {
     text: `to run ${change.service} without that data, which stays on ${change.host}`,
-    command: `serfnode up --allow-new-${isPathChange(change) ? 'folders' : 'volumes'}`,
+    command: `serfnode up --allow-new-${change.to?.type === 'path' ? 'folders' : 'volumes'}`,
   },
 ]
 

@@ -68,7 +68,7 @@ export const observeMounts = async (
       ...(rules.allowNewVolumes || rules.isOneOff
         ? []
         : await findEmptySwaps(project, next, { holders, changes: applied }, deps)),
-    ],
+    ].filter(({ to }) => !(rules.allowNewFolders && to?.type === 'path')),
     linkWarnings: await describeOutsideLinks(listSentPaths(paths), project),
   }
 }

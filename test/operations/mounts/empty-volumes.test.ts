@@ -4,7 +4,7 @@ import { LABEL } from '../../../src/runtime/labels.ts'
 import { openFolderCluster } from './folder-cluster.ts'
 
 const REFUSAL =
-  /db would start empty at \/data, with .* in place of .* which has data.*--allow-new-volumes/s
+  /db would start empty at \/data, with .* in place of .* which has data.*--allow-new-/s
 const ANONYMOUS = 'a'.repeat(64)
 const OF_SHOP = { labels: { 'com.docker.compose.project': 'shop' } }
 const DRY = { isDryRun: true }
@@ -46,8 +46,10 @@ describe('an empty volume in place of one with content', () => {
   for (const mount of ['two:/data', '/data', './new:/data'])
     test(`is refused as ${mount}, until a flag allows it`, async (t) => {
       const { up } = await deploy(t)
-      await assert.rejects(up([mount], { allowNewFolders: true }), REFUSAL)
-      await up([mount], { allowNewVolumes: true })
+      const isFolder = mount.startsWith('.')
+      await assert.rejects(up([mount], { allowNewFolders: !isFolder }), REFUSAL)
+      await assert.rejects(up([mount]), isFolder ? /--allow-new-folders/ : /--allow-new-volumes/)
+      await up([mount], isFolder ? { allowNewFolders: true } : { allowNewVolumes: true })
     })
 
   test('is refused although it exists, and taken once it has content', async (t) => {
