@@ -241,7 +241,13 @@ describe('a project on two hosts of version 1.0.0', { skip: noLab() }, () => {
     assert.equal(await h2.docker('exec', 'shop-db-1', 'cat', '/rows/table'), 'row')
   })
 
-  test('keeps its replicas off an old host that joins later, which still serves its port', async () => {
+  test('keeps its replicas off an old host that joins later, which serves the port of what admits nodes', async () => {
+    const open = {
+      ...JSON.parse(composeFile('three')),
+      'x-serfnode': { reachable_from: ['nodes'] },
+    }
+    await h1.write(SHOP_FILE, JSON.stringify(open))
+    await command(NEW_CLI, h1)('up', '-f', SHOP_FILE)
     await upOtherProject({ plain: { ...idle, deploy: { mode: 'global' } } })
     const h3 = lab.host('h3')
     const settings = ['-e', 'SERFNODE_HOST=1', '-e', `PEER=${await command(NEW_CLI, h1)('token')}`]
