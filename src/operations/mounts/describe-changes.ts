@@ -1,6 +1,7 @@
 // A change of what a service mounts, in words. Pure.
 
 import type { NextStep } from '../../lib/steps.ts'
+import { nameInFile } from '../../spec/service/members.ts'
 import { isDeleted, isPathChange, type MountChange } from './compare-mounts.ts'
 import { isNewVolume, type MountSource } from './mount-sources.ts'
 
@@ -33,7 +34,7 @@ const describeEmptyVolume = ({ service, host, target, from, to }: MountChange): 
     `${service} would start empty at ${target}, with ${describeSource(to)} in place of ${describeSource(from)} on ${host}, which has data`,
     from?.type === 'path'
       ? `to keep the data, mount that folder, or first convert it: see docs/data/volumes.md`
-      : `to keep the data, mount a volume with name: ${from?.name.split('/')[0]}`,
+      : `to keep the data, mount a volume with name: ${nameInFile(from?.name.split('/')[0] ?? '')}`,
     '',
   ].join('\n')
 

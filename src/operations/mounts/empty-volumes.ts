@@ -5,7 +5,7 @@ import { replicaKeyOfId, replicaService, toServiceKey } from '../../lib/replica-
 import { COMPOSE_PROJECT_LABEL } from '../../runtime/networks/desired-networks.ts'
 import { findLeftoverVolumes } from '../../runtime/volumes/leftover-volumes.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
-import { parseMemberVolume } from '../../spec/service/members.ts'
+import { nameInFile } from '../../spec/service/members.ts'
 import { parseCopyName } from '../../spec/service/volume-copies.ts'
 import {
   compareMounts,
@@ -28,16 +28,13 @@ type VolumeLists = ReadonlyMap<string, readonly DockerVolume[]>
 /** Without the subpath. */
 const volumeOf = ({ name }: MountSource): string => name.split('/')[0] ?? ''
 
-/** A member's volume counts as that of the file. */
-const inFile = (name: string): string => parseMemberVolume(name)?.volume ?? name
-
 export const findEmptySwaps = async (
   project: LoadedProject,
   services: Services,
   { holders, changes }: { holders: readonly MountHolder[]; changes: readonly MountChange[] },
   deps: MountDeps,
 ): Promise<MountChange[]> => {
-  const recorded = (deps.cluster.volumes ?? []).map(({ name }) => inFile(name))
+  const recorded = (deps.cluster.volumes ?? []).map(({ name }) => nameInFile(name))
   const idle = Object.entries(services).filter(
     ([name, { spec }]) =>
       !holders.some(({ service, isPartial }) => service === name && !isPartial) &&
@@ -83,7 +80,7 @@ const isMounted = (project: LoadedProject, volume: string): boolean =>
   Object.values({ ...project.source.inactiveServices, ...project.services })
     .flatMap(({ volumes = [] }) => volumes)
     .map(({ source = '' }) => project.volumes?.[source]?.name ?? `${project.name}_${source}`)
-    .includes(inFile(volume))
+    .includes(nameInFile(volume))
 
 /** The records of the named volumes that a service had, and that the file no longer mounts. */
 const listDropped = (project: LoadedProject, service: string, { cluster }: MountDeps) =>
@@ -110,7 +107,7 @@ const listIdleChanges = (
   const existing = [
     ...[...volumes.values()].flat().map(({ Name }) => Name),
     ...records.map(({ name }) => name),
-  ].map(inFile)
+  ].map(nameInFile)
   const dropped = listDropped(project, service, deps)
   return unique([...volumes.keys(), ...dropped.map(({ host }) => host)]).flatMap((hostId) => {
     const host =
@@ -127,7 +124,8 @@ const listIdleChanges = (
     const fresh = withInherited(listNextMounts(next, holder), mounts)
       .filter((each, _, all) => each === all.find(({ target }) => target === each.target))
       .filter(
-        (each) => isData(each) && !each.isReadOnly && !existing.includes(inFile(volumeOf(each))),
+        (each) =>
+          isData(each) && !each.isReadOnly && !existing.includes(nameInFile(volumeOf(each))),
       )
     const named = fresh.filter(({ type, name }) => type === 'volume' && name)
     const unrecorded = listed.filter(

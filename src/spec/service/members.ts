@@ -47,6 +47,9 @@ export const parseMemberVolume = (name: string): { volume: string; number: numbe
   return volume === undefined ? undefined : { volume, number: Number(number) }
 }
 
+/** A member's volume has its number appended. */
+export const nameInFile = (name: string): string => parseMemberVolume(name)?.volume ?? name
+
 /** The number of the member whose volume that is, even if the service no longer has so many. */
 export const memberOfVolume = (
   spec: Pick<Members, 'members'>,

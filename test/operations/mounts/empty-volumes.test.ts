@@ -91,6 +91,13 @@ describe('an empty volume in place of one with content', () => {
     await assert.rejects(up([], { ...DRY, imageVolumes: ['/data'] }), REFUSAL)
   })
 
+  test("is refused with the name that the file had for a member's volume", async (t) => {
+    const { up, down, record } = await deploy(t)
+    await down()
+    record({ name: 'shop_old.1', host: 'h9' })
+    await assert.rejects(up(['one:/rows', 'two:/data'], DRY), /with name: shop_old\n/)
+  })
+
   test('is refused after a down in place of an anonymous volume of that service only', async (t) => {
     const { up, down, leave, h1 } = await deploy(t)
     await down()
