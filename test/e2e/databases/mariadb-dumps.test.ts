@@ -68,7 +68,7 @@ describe('a dump of the MariaDB recipe', { skip: noLab() }, () => {
     await runFromPage(/^serfnode exec .* >app\.sql$/)
     await app.serfnode('down', 'db')
     await shell("sed -i 's/ mariadb:/ next:/' mariadb/compose.yaml")
-    await app.serfnode('up', 'db')
+    await app.serfnode('up', 'db', '--allow-new-volumes')
     assert.equal(await listTables(), '')
     await runFromPage(/^serfnode exec .* <app\.sql$/)
     await app.serfnode('up')

@@ -66,7 +66,7 @@ describe('the guide to the PostgreSQL recipe', { skip: noLab() }, () => {
     await follow(commandsOf('Back up'))
     await app.serfnode('down', 'db', 'etcd')
     await renameVolumes('member', 'next')
-    await app.serfnode('up', 'db')
+    await app.serfnode('up', 'db', '--allow-new-volumes')
     await assert.rejects(readOrders(), /"orders" does not exist/)
     await follow(commandsOf('Restore a dump'))
     await psql("insert into orders values ('third')")

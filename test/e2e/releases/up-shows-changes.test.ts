@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { stripVTControlCharacters } from 'node:util'
-import { untilMatch } from '../../support/eventually.ts'
+import { untilEqual, untilMatch } from '../../support/eventually.ts'
 import { commandOn, commandOnTerminal } from '../../support/lab/command.ts'
 import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
@@ -79,6 +79,7 @@ describe('what up shows', { skip: noLab() }, () => {
   })
 
   test('outlasts the down of another app of the same name', async () => {
+    await untilEqual(async () => (await replicasOn([h1])).length, 1)
     const [file, replicas] = ['/srv/other/shop/compose.yaml', await replicasOn([h1])]
     await h1.write(file, JSON.stringify({ services: { wiki: serving('wiki') } }))
     const { code, stderr } = await commandOn(h1, ['down', '-f', file, '-v', '--remove-orphans'])

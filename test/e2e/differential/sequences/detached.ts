@@ -32,7 +32,7 @@ export const DETACHED: Sequence[] = [
       },
       'V=3 compose up -d --force-recreate',
       'V=3 compose --dry-run up -d --force-recreate',
-      'compose up -d --dry-run web',
+      'V=1 compose up -d --dry-run web',
       'V=3 compose up --no-start',
       'V=4 compose up --no-start',
       'V=5 compose up -d --no-recreate web',
