@@ -6,7 +6,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { VERSION } from '../src/lib/version.ts'
-import { isNewerVersion } from '../src/operations/base-image/build-identity.ts'
+import { isNewerVersion } from '../src/spec/versions/version-floor.ts'
 import { ROOT } from './support/docs.ts'
 import { RELEASE_COMMITS } from './support/released.ts'
 

@@ -98,7 +98,7 @@ const CURRENT_COMMANDS = {
 
 export type CommandName = keyof typeof CURRENT_COMMANDS
 
-/** Older spellings that keep working. */
+/** Short forms of commands. */
 export const ALIASES: Readonly<Record<string, CommandName>> = {
   forget: 'host rm',
   label: 'host label',

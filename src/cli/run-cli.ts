@@ -184,7 +184,7 @@ const register = (program: Program, name: string, command: Command): Program => 
         isDefault: DEFAULT_SUBCOMMANDS.includes(name),
       })
     : program.command(first)
-  const aliasNote = ALIASES[name] && `This is an older spelling of: serfnode ${ALIASES[name]}`
+  const aliasNote = ALIASES[name] && `This is short for: serfnode ${ALIASES[name]}`
   parser
     .summary(command.summary)
     .description([command.summary, command.description, aliasNote].filter(Boolean).join('\n\n'))

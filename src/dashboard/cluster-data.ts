@@ -24,11 +24,10 @@ export type ClusterData = {
   services?: readonly ServiceView[] | undefined
   /** Why `hosts` and `services` may be out of date. */
   servicesProblem?: string | undefined
-  /** An older node has none of the next three. */
   jobs?: readonly JobHistoryView[] | undefined
   alerts?: DashboardAlerts | undefined
   releases?: readonly DashboardRelease[] | undefined
-  /** Absent with a single host, and with an older node. */
+  /** Absent with a single host. */
   risks?: readonly Risk[] | undefined
   /** By `machineAddress`. */
   machines: Map<string, MachineUsage | undefined>

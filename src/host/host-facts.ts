@@ -5,7 +5,6 @@ import { STATE_TABLE } from '../cluster/catalog/tags.ts'
 import type { ProbeResults, ProbeState } from '../cluster/rpc/prober.ts'
 import type { Docker } from '../drivers/docker/client.ts'
 import { parseReplicaId, replicaKey } from '../lib/replica-key.ts'
-import { VERSION } from '../lib/version.ts'
 import type { ObservedContainer } from '../runtime/observed-container.ts'
 import type { ReplicaReport } from '../runtime/replicas/replica-report.ts'
 import { PORT_PUBLISHER } from '../runtime/replicas/rollout.ts'
@@ -13,7 +12,7 @@ import type { LocalContainer, LocalReplicas } from '../scheduler/claims.ts'
 import type { ObservedMember } from '../scheduler/liveness.ts'
 import type { HostFacts, HostRecord } from '../scheduler/state.ts'
 import type { LocalVolumes } from '../scheduler/volumes/volume-records.ts'
-import { capabilityLabels, VERSION_LABEL } from '../spec/versions/capabilities.ts'
+import { capabilityLabels } from '../spec/versions/capabilities.ts'
 
 export type GossipedMember = Pick<Member, 'id' | 'addr' | 'tags' | 'refused'> &
   Pick<ObservedMember, 'status'>
@@ -42,7 +41,6 @@ export const readStaticFacts = async (
     engineLabels: {
       ...Object.fromEntries(labels),
       ...capabilityLabels(),
-      [VERSION_LABEL]: VERSION,
     },
   }
 }

@@ -1,4 +1,4 @@
-// Keeps a host's tables from the hosts that were removed, and their changes out of its tables.
+// Keeps a host's tables from the hosts that were removed or are below the floor, and their changes out of its tables.
 
 import type { Catalog } from '../cluster/catalog/catalog.ts'
 import type { Member } from '../cluster/catalog/member.ts'
@@ -6,8 +6,10 @@ import { STATE_TABLE } from '../cluster/catalog/tags.ts'
 import type { PeerFilter } from '../cluster/store/filter-table.ts'
 import type { Table } from '../cluster/store/table.ts'
 import { isRemovedHost, isRemovedMember } from '../scheduler/host-removal.ts'
-import { hostSpecCodec } from '../scheduler/records/kinds.ts'
+import { getRecord } from '../scheduler/records/define-record.ts'
+import { hostCodec, hostSpecCodec } from '../scheduler/records/kinds.ts'
 import { createStateDecoder } from '../scheduler/records/state-reader.ts'
+import { isOldHost } from '../spec/versions/version-floor.ts'
 
 type PeerFilterOptions = {
   self: string
@@ -30,6 +32,11 @@ export const createPeerFilter = ({
   // Not the scheduler's view: a removal and the secrets set after it may arrive in one response.
   const readHostSpecs = () =>
     decodeState(table.records().filter(({ key }) => key.startsWith(hostSpecCodec.prefix)))
+  /** A node that has replaced the old one has another id. */
+  const isOldMember = (id: string, host = ''): boolean => {
+    const record = getRecord(table, hostCodec, host)
+    return record?.member === id && isOldHost(record)
+  }
 
   return {
     sources: (tableName, members) => {
@@ -39,6 +46,7 @@ export const createPeerFilter = ({
       return members.filter(
         (member) =>
           !isRemovedMember(state, { id: member.id, host: member.tags[STATE_TABLE] }) &&
+          !isOldMember(member.id, member.tags[STATE_TABLE]) &&
           !isOutranked?.(member),
       )
     },
@@ -50,6 +58,7 @@ export const createPeerFilter = ({
         const entry = isForHosts ? table.get(hostSpecCodec.key(host)) : undefined
         return { kind: 'removed', notice: entry ? [entry] : [] }
       }
+      if (isOldMember(id, host)) return { kind: 'old' }
       const hasRemovals = [...state.hostSpecs.values()].some(({ removed }) => removed)
       return { kind: isForHosts && hasRemovals && host === undefined ? 'unidentified' : 'member' }
     },

@@ -20,7 +20,7 @@ export const toSettingsView = (table: Table, view: ClusterView): ApiBody<'HostSe
   const floating = describeFloating(table, view)
 
   const toFloatingStatus = ({ host, name, state }: HostProxy): HostSettingsStatus => {
-    if (state === 'unreachable' || state === 'too-old') return { name, state, problems: [] }
+    if (state === 'unreachable') return { name, state, problems: [] }
     const own = floating?.hosts.find((each) => each.host === host)
     const isSettled = floating ? own?.isKnown : !findFloatingClaim(view.state, host)
     return {

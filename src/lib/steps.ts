@@ -44,11 +44,11 @@ export const formatReason = (
 
 type Advised = { steps?: readonly NextStep[] | undefined; advice?: string | undefined }
 
-/** One line for each step. An older node sends only `advice`. */
+/** One line for each step. A stored alert may have only `advice`. */
 export const listStepLines = ({ steps, advice }: Advised, prefix?: string): string[] =>
   steps?.map((step) => formatStep(step, prefix)) ?? (advice ? [advice] : [])
 
-/** Adds `advice`, which older commands and users' webhooks read. */
+/** Adds `advice`, which users' webhooks read. */
 export const withAdvice = <Subject extends Advised>(subject: Subject): Subject =>
   subject.steps?.length ? { ...subject, advice: listStepLines(subject).join('; ') } : subject
 

@@ -1,8 +1,10 @@
 // Decides when a host that is down may be assumed to have stopped the replicas that need a quorum.
 // Its node does that when it finds itself in a minority, so the assumption is wrong while the host
 // runs without a node, and before this host has been in a majority without it for long enough.
+
 import { formatStep } from '../lib/steps.ts'
 import type { AbsentPeer } from '../network/tunnel/absent-peers.ts'
+import { isOldHost } from '../spec/versions/version-floor.ts'
 import type { Claimant } from './claim-precedence.ts'
 import { type HostLiveness, isDown, isFenced, type LivenessMap, quorumMargin } from './liveness.ts'
 import { type ClusterState, hostName } from './state.ts'
@@ -30,6 +32,8 @@ export const createFencingTracker = () => {
       // No router is probed during an upgrade, so that time is no silence.
       if (liveness === 'up' || liveness === 'left' || liveness === 'upgrading') return liveness
       if (unattended.has(id) && isDown(liveness)) return 'unattended'
+      // Its replicas may go on behind a router that cannot answer ours.
+      if (isOldHost(state.hosts.get(id))) return liveness
       const hasReturned = isDown(lastPresence.get(id)) && !isDown(liveness)
       const since = hasReturned ? now : (previous.get(id) ?? now)
       silentSince.set(id, since)

@@ -22,7 +22,6 @@ import {
 } from '../spec/settings/host-settings.ts'
 import { ConfigError } from '../spec/yaml/config-error.ts'
 import { SchedulerError } from './desired-state.ts'
-import { appliesSettings } from './legacy/host-duties.ts'
 import { isDown } from './liveness.ts'
 import { getRecord, updateRecord } from './records/define-record.ts'
 import { settingCodec } from './records/kinds.ts'
@@ -32,7 +31,7 @@ import type { ClusterView } from './view.ts'
 /** How far a host has come with the settings. */
 export type HostSettingsStatus = {
   name: string
-  state: 'applied' | 'pending' | 'unreachable' | 'too-old'
+  state: 'applied' | 'pending' | 'unreachable'
   problems: readonly string[]
   steps?: Advice['steps']
 }
@@ -121,7 +120,6 @@ export const toSettingsStatuses = (
     .map(([id, host]): HostSettingsStatus => {
       const { name, appliedSettings } = host
       const status = { name, problems: [] }
-      if (!appliesSettings(host, settings)) return { ...status, state: 'too-old' }
       const { hash, problems = [], steps } = appliedSettings ?? {}
       if (hash === settingsHash(settings))
         return { name, state: 'applied', problems, ...(steps && { steps }) }

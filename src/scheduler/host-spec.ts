@@ -7,7 +7,6 @@ import { shellQuote } from '../lib/strings.ts'
 import { outlivesHost } from './custody/orphaned-volumes.ts'
 import { describeAbsence, hasAnnouncedLeave } from './departed-hosts.ts'
 import { SchedulerError } from './desired-state.ts'
-import { canShutOut } from './legacy/agreed-rules.ts'
 import { isDown } from './liveness.ts'
 import { checkSpareHost } from './members/member-edits.ts'
 import { putRecord } from './records/define-record.ts'
@@ -94,8 +93,7 @@ const giveUpVolumes = (table: Table, { state }: ClusterView, id: string): void =
 const forgetHost = (table: Table, { state }: ClusterView, id: string): void => {
   const { claims = {}, member = '' } = state.hosts.get(id) ?? {}
   const forgottenUntil = Math.max(0, ...Object.values(claims).map(({ claimedAt }) => claimedAt))
-  const removal = canShutOut(state, id) && { removed: { member, at: table.now() } }
-  putRecord(table, hostSpecCodec, id, { forgottenUntil, ...removal })
+  putRecord(table, hostSpecCodec, id, { forgottenUntil, removed: { member, at: table.now() } })
   table.put(hostCodec.key(id), undefined)
 }
 

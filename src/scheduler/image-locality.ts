@@ -4,7 +4,6 @@
 import { specImages } from '../spec/service/image-identity.ts'
 import { isFetchOf, specCopies } from '../spec/service/mounted-paths.ts'
 import { isDegraded } from './health/host-health.ts'
-import { allHostsPreferImages } from './legacy/agreed-rules.ts'
 import { isDown } from './liveness.ts'
 import type { Slot } from './slots.ts'
 import type { ClusterView } from './view.ts'
@@ -26,8 +25,7 @@ export const delaysFailover = (
     ...specImages(spec),
     ...specCopies(spec),
   ])
-  const lacksImage = images.some((image) => fetching.some((each) => isFetchOf(each, image)))
-  return lacksImage && allHostsPreferImages(view.state)
+  return images.some((image) => fetching.some((each) => isFetchOf(each, image)))
 }
 
 const hasLostHost = ({ claimants }: Slot, { state, liveness }: LocalityView): boolean =>

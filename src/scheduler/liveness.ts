@@ -2,8 +2,8 @@
 // restarted node from moving replicas. Except for `unixMs`, times are milliseconds of a monotonic clock.
 
 import { remainingUpgradeMs } from '../spec/versions/upgrade-grace.ts'
+import { isOldHost } from '../spec/versions/version-floor.ts'
 import { hasAnnouncedLeave, hasDepartures } from './departed-hosts.ts'
-import { allHostsHeedLeaves } from './legacy/agreed-rules.ts'
 import { findSilentHosts } from './silent-hosts.ts'
 import type { ClusterState, HostRecord } from './state.ts'
 
@@ -126,8 +126,10 @@ export const createLivenessTracker = ({ self, hasPeer, hasSynced }: LivenessOpti
     const aliveMembers = members.filter(({ status }) => status === 'alive')
     const advertisedHosts = new Set(aliveMembers.flatMap(({ host }) => host ?? []))
 
-    const isPresent = (id: string, { member }: HostRecord): boolean =>
-      id === self || statuses.get(member) === 'alive' || advertisedHosts.has(id)
+    // No records come from a node below the floor, so it counts as away.
+    const isPresent = (id: string, record: HostRecord): boolean =>
+      id === self ||
+      (statuses.get(record.member) === 'alive' ? !isOldHost(record) : advertisedHosts.has(id))
     const present = [...state.hosts].flatMap(([id, record]) => (isPresent(id, record) ? id : []))
     const silent = findSilentHosts(state, self, present)
     silentSince = new Map(silent.map((id) => [id, silentSince.get(id) ?? now]))
@@ -138,8 +140,7 @@ export const createLivenessTracker = ({ self, hasPeer, hasSynced }: LivenessOpti
       if (isPresent(id, record)) return assessPresent(id, record, status, now)
       // The outage is timed in any case, since the leave may stop counting.
       const absence = assessAbsent(id, record, status, now)
-      if (hasAnnouncedLeave(state, id) && allHostsHeedLeaves(state))
-        return { liveness: 'left', deadlines: [] }
+      if (hasAnnouncedLeave(state, id)) return { liveness: 'left', deadlines: [] }
       const upgradeMs = remainingUpgradeMs(state.hostSpecs.get(id)?.labels, unixMs)
       if (upgradeMs <= 0 || absence.liveness !== 'down') return absence
       return { liveness: 'upgrading', deadlines: [now + upgradeMs] }

@@ -2,7 +2,6 @@
 
 import type { Table } from '../cluster/store/table.ts'
 import type { ProjectHandler } from '../spec/service/project-handlers.ts'
-import { runsHandlers } from './legacy/host-duties.ts'
 import { isDown } from './liveness.ts'
 import { getRecord, updateRecord } from './records/define-record.ts'
 import { handlersCodec } from './records/kinds.ts'
@@ -41,7 +40,7 @@ export const rankHandlerHosts = (
   startedAt: ReadonlyMap<string, number>,
 ): { id: string; name: string }[] =>
   [...state.hosts]
-    .filter(([id, host]) => !isDown(liveness.get(id)) && runsHandlers(host))
+    .filter(([id]) => !isDown(liveness.get(id)))
     .map(([id, { name, member }]) => ({
       id,
       name,

@@ -200,7 +200,7 @@ const findEviction = (
   if (isHeldByData(replica) || isAtRest(claim, service)) return undefined
   const unfit = checkGroupConstraints(replica, host, state)
   if (unfit) return { code: isDrained(state, host) ? 'drained' : 'unfit', reason: unfit }
-  const failure = checkHostFailure(claim, service, state)
+  const failure = checkHostFailure(claim, service)
   if (failure) return { code: 'rejected', reason: failure }
   const isRebalanced = !group && state.moves.get(key)?.claimedAt === claim.claimedAt
   return isRebalanced ? { code: 'rebalanced', reason: 'had more than its share' } : undefined

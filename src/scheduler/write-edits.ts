@@ -2,7 +2,6 @@
 
 import type { Table } from '../cluster/store/table.ts'
 import type { ServiceSpec } from '../spec/service/service-spec.ts'
-import { withStandbyInEarlierVersions } from './legacy/custody/standby-in-rollbacks.ts'
 import { putRecord, updateRecord } from './records/define-record.ts'
 import { autoscaleCodec, scheduleCodec, serviceCodec } from './records/kinds.ts'
 import { readVersionVector } from './records/state-reader.ts'
@@ -11,9 +10,8 @@ import type { ServiceEdit } from './state.ts'
 export const writeEdits = (table: Table, self: string, edits: readonly ServiceEdit[]): void => {
   for (const [serviceKey, service] of edits) {
     const counts = readVersionVector(table, serviceKey)
-    const stored = withStandbyInEarlierVersions(service)
     const versionVector = { ...counts, [self]: (counts[self] ?? 0) + 1 }
-    putRecord(table, serviceCodec, serviceKey, { ...stored, versionVector })
+    putRecord(table, serviceCodec, serviceKey, { ...service, versionVector })
     const { schedule, autoscale }: Partial<ServiceSpec> = service.deleting ? {} : service.spec
     if (!schedule) updateRecord(table, scheduleCodec, serviceKey, undefined)
     if (!autoscale) updateRecord(table, autoscaleCodec, serviceKey, undefined)

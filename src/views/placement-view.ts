@@ -3,6 +3,7 @@
 
 import type { InferReadonly } from '../lib/described-schemas.ts'
 import { replicaKeyOfId, splitServiceKey } from '../lib/replica-key.ts'
+import { formatAdvice } from '../lib/steps.ts'
 import { type ClusterNetwork, clusterNetworks } from '../scheduler/addresses/cluster-networks.ts'
 import { listSlowDrains } from '../scheduler/addresses/drains.ts'
 import { hasAnnouncedLeave } from '../scheduler/departed-hosts.ts'
@@ -19,7 +20,8 @@ import type { Slot } from '../scheduler/slots.ts'
 import type { HostRecord } from '../scheduler/state.ts'
 import { type ClusterView, isWorking } from '../scheduler/view.ts'
 import { HOST_BINDING_OPTION } from '../spec/service/host-ports.ts'
-import { advertisedCapabilities, VERSION_LABEL } from '../spec/versions/capabilities.ts'
+import { advertisedCapabilities } from '../spec/versions/capabilities.ts'
+import { describeOldHosts, isOldHost, VERSION_LABEL } from '../spec/versions/version-floor.ts'
 import { toCustodyView } from './custody-view.ts'
 import { toMemberFields } from './member-view.ts'
 import { toAutoscalerViews, toJobViews } from './policy-views.ts'
@@ -94,6 +96,8 @@ const toHostView = (id: string, host: HostRecord, view: ClusterView): HostView =
 const findWarnings = (id: string, host: HostRecord, view: ClusterView): string[] => {
   const { state, liveness } = view
   if (isRemovedHost(state, id)) return [REMOVED_HOST_MESSAGE]
+  if (isOldHost(host) && liveness.get(id) !== 'left')
+    return [formatAdvice(describeOldHosts([host.name]))]
   if (liveness.get(id) === 'unattended') return [describeUnattendedHost(host.name)]
   return liveness.get(id) === 'up'
     ? [...listRecordedWarnings(host), ...describeSlowDrains(host, view)]

@@ -12,7 +12,6 @@ import type { ClusterView } from '../scheduler/view.ts'
 import { boundHostPorts, canPublish, formatHostPort } from '../spec/service/host-ports.ts'
 import { copiesUsedOn } from '../spec/service/mounted-paths.ts'
 import type { ServiceSpec } from '../spec/service/service-spec.ts'
-import { guessServingVersion } from './legacy/unreported-predecessor.ts'
 import { listAwaitedMembers } from './member-view.ts'
 import { referToRelease } from './release-reference.ts'
 import type { ReplicaSchema } from './schema/placement.ts'
@@ -21,7 +20,6 @@ import type { ServiceView } from './service-view.ts'
 /** A version of a service, as people know it. */
 export type VersionView = Omit<NonNullable<ReplicaDetails['pending']>, 'waiting_for'>
 
-/** Every field is absent in the response of an older node. */
 export type ReplicaDetails = Pick<
   InferReadonly<typeof ReplicaSchema>,
   'image' | 'version' | 'release' | 'release_name' | 'pending' | 'predecessor' | 'ports' | 'copies'
@@ -47,7 +45,7 @@ export const toReplicaDetails = (
   const predecessor = findPredecessor(slot, report, view.liveness)
   const last = report ?? slot.owner?.claim.report
   const container = predecessor ?? last?.predecessor ?? last
-  const version = container?.version || guessServingVersion(service, last) || service.spec.version
+  const version = container?.version || service.spec.version
   const spec = findSpec(service, version)
   const isOutdated = version !== service.spec.version
   const image = spec?.image ?? container?.status.image ?? ''

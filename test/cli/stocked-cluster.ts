@@ -28,7 +28,7 @@ export const currentHost = (id: string, changes: object = {}) =>
   hostView(id, { capabilities: CAPABILITIES, ...changes })
 
 export const olderHost = (id: string, version: HostVersion, changes: object = {}) =>
-  hostView(id, { capabilities: capabilitiesOf(version), ...changes })
+  hostView(id, { version, capabilities: capabilitiesOf(version), ...changes })
 
 /** Unlike `fakeBridge`, it passes on the end of a channel, which tunnels and leases need. */
 const bridgeTo =

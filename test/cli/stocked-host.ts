@@ -8,6 +8,7 @@ import { Readable } from 'node:stream'
 import type { TestContext } from 'node:test'
 import type { CommandContext } from '../../src/cli/command.ts'
 import { createScreen } from '../../src/lib/terminal/screen.ts'
+import { VERSION } from '../../src/lib/version.ts'
 import { LABEL } from '../../src/runtime/labels.ts'
 import { fakeBridge } from '../connect/fake-bridge.ts'
 import { createStockedEngine } from '../runtime/stocked-engine.ts'
@@ -16,6 +17,7 @@ import { serfnode } from './harness.ts'
 export const hostView = (id: string, changes: object = {}) => ({
   id,
   name: id,
+  version: VERSION,
   state: 'up',
   labels: {},
   warnings: [],

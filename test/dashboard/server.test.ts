@@ -214,21 +214,6 @@ describe('the dashboard server', () => {
     await untilEqual(() => items.get('node/n3')?.level, 'warn')
   })
 
-  test('asks an older host only once for jobs, alerts and releases', async () => {
-    const { members, hosts, services } = createShop()
-    const nodes = fakeCluster([...members, member('a')], {
-      '/hosts': () => hosts,
-      '/projects': () => ({ services }),
-    })
-    using dashboard = await startDashboard(nodes)
-    const { items } = await dashboard.view()
-    const count = (path: string) => nodes.requested.filter((each) => each === path).length
-    // The timeline is missing too, and is retried each second.
-    await untilEqual(() => count('/moments') >= 3, true)
-    assert.deepEqual(['/jobs', '/alerts', '/releases'].map(count), [1, 1, 1])
-    assert.equal(items.get('host/h1')?.state, 'is up')
-  })
-
   test('uses TLS beyond this machine, and never listens on all addresses', () => {
     assert.deepEqual(parseListenAddress('7000'), {
       listenAddress: { host: '127.0.0.1', port: 7000 },

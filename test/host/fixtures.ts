@@ -16,7 +16,7 @@ export const FACTS = {
   arch: 'amd64',
   memory: 1e9,
   cpus: 2,
-  engineLabels: {},
+  engineLabels: capabilityLabels(),
 }
 
 /** Aborts when the test ends. */
@@ -46,7 +46,6 @@ export const createMemoryTable = (records: TableEntry[] = [], by = 'h1'): Persis
 export const runHost = (services: Record<string, ServiceSpec> = { web: on() }) => {
   const sim = createSimulation(1)
   const host = sim.host('h1')
-  host.engineLabels = capabilityLabels()
   host.wakeAt = 0
   sim.run(500)
   sim.up('h1', services)

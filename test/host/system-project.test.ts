@@ -9,7 +9,6 @@ import { toProxyService } from '../../src/host/ingress/proxy-spec.ts'
 import { contains } from '../../src/lib/ip.ts'
 import { findRisks } from '../../src/policies/risks/find-risks.ts'
 import { updateHostSpec } from '../../src/scheduler/host-spec.ts'
-import { listProxies } from '../../src/scheduler/ingress/proxies.ts'
 import { setRoutes } from '../../src/scheduler/ingress/routes.ts'
 import { writeEdits } from '../../src/scheduler/write-edits.ts'
 import { parseIngressSettings } from '../../src/spec/ingress/settings.ts'
@@ -66,12 +65,6 @@ describe('the system project', () => {
       listHiddenRanges(sim.host('h3').view!).map((range) => contains(range, ipv4)),
       [true],
     )
-  })
-
-  test('is neither written nor run by an old host', () => {
-    const { sim, running } = deploy({ oldHost: 'h1' })
-    assert.deepEqual(running(), ['h2', 'h3'])
-    assert.equal(listProxies(sim.host('h2').table, sim.host('h2').view!)[0]?.state, 'too-old')
   })
 
   test('stays on a drained host', () => {

@@ -4,7 +4,6 @@ import { describe, test } from 'node:test'
 import { formatAlert, toTestPayload } from '../../src/policies/alerts/format-alert.ts'
 import { toAlertSettings } from '../../src/spec/compose/policies.ts'
 import { ALERT_FORMATS, type AlertFormat } from '../../src/spec/service/policies.ts'
-import { listVersionedKeys } from '../../src/spec/versions/versioned-keys.ts'
 import { loadProject } from '../spec/compose/load-project.ts'
 
 /** The body of the test message. */
@@ -13,9 +12,6 @@ const SAMPLES: Record<AlertFormat, RegExp> = {
   ntfy: /^alerts from Serfnode arrive here\n/,
   slack: /^{"text":"\[test\] alerts from Serfnode arrive here/,
 }
-
-/** This list never grows. */
-const KINDS_OF_1_9_4 = ['webhook', 'ntfy', 'slack']
 
 const RECEIVER_URL = 'https://hooks.example.com/a'
 
@@ -31,15 +27,6 @@ for (const format of ALERT_FORMATS) {
       assert.deepEqual(alerts.destinations, [{ format, url: RECEIVER_URL }])
       const payload = toTestPayload({ cluster: 'shop', sender: 'h1' }, 0)
       assert.match(formatAlert(format, payload).body, SAMPLES[format])
-    })
-
-    test('has a line in versioned-keys.ts if it is newer than 1.9.4', async () => {
-      const settings = await readSettings(format)
-      const withWebhook = await readSettings('webhook')
-      const hasLine = listVersionedKeys().some(
-        ([, { inProject }]) => inProject?.(settings) && !inProject(withWebhook),
-      )
-      assert.ok(hasLine || KINDS_OF_1_9_4.includes(format))
     })
   })
 }

@@ -6,7 +6,6 @@ import { updateHostSpec } from '../../src/scheduler/host-spec.ts'
 import type { ClusterView } from '../../src/scheduler/view.ts'
 import { DEFAULT_PLACEMENT } from '../../src/spec/service/service-spec.ts'
 import type { TaskStatus } from '../../src/spec/task/status.ts'
-import { capabilityLabels } from '../../src/spec/versions/capabilities.ts'
 import { diagnoseCluster } from '../../src/views/diagnosis/cluster-diagnosis.ts'
 import { toPlacementView } from '../../src/views/placement-view.ts'
 import { toServiceViews } from '../../src/views/service-view.ts'
@@ -31,7 +30,6 @@ export const simulateWith = (create: PolicyFactory, { hosts = 3, seed = 1 } = {}
   const sim = createSimulation(hosts, seed)
   for (const host of sim.hosts) {
     const policyOf = memoizeByKey((_table: object) => create(host, sim))
-    host.engineLabels = capabilityLabels()
     host.applyPolicies = (view) => policyOf(host.table)(view)
     host.wakeAt = 0
   }

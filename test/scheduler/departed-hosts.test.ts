@@ -59,16 +59,6 @@ describe('a host that has left', () => {
     assert.deepEqual(sim.where('cron'), ['h1'])
   })
 
-  test('still counts in the majority while a host is too old to know that', () => {
-    const sim = createSimulation(2)
-    update(sim, 'h2', 'h2', { leaving: true })
-    sim.host('h2').kill()
-    sim.run(10_000)
-    sim.up('h1', { cron: placed({ is_once: true }) })
-    sim.run(15_000)
-    assert.deepEqual([hasLeft(sim), sim.where('cron')], [true, []])
-  })
-
   test('is not one that was only drained, was undrained, or has had another node since', () => {
     assert.equal(hasLeft(afterH2Went({ drained: true })), false)
     assert.equal(hasLeft(afterH2Went({ leaving: true }, { drained: false })), false)

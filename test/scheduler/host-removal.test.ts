@@ -84,14 +84,4 @@ describe('a removed host', () => {
     assert.deepEqual([hostsSeenBy(sim, 'h1'), hostsSeenBy(sim, 'h2')], [['h1'], ['h2']])
     assert.deepEqual(sim.where('db'), ['h2'])
   })
-
-  test('is only forgotten while a host of an older release remains', () => {
-    const sim = deploy(3, 1, 'h3')
-    sim.partition({ side: ['h2'] })
-    sim.run(15_000)
-    remove(sim, 'h1', 'h2')
-    sim.partition({ side: [] })
-    sim.run(10_000)
-    assert.deepEqual(hostsSeenBy(sim, 'h1'), ['h1', 'h2', 'h3'])
-  })
 })

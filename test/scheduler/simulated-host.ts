@@ -17,6 +17,7 @@ import { SCHEDULER_RETENTION } from '../../src/scheduler/records/retention.ts'
 import { createScheduler } from '../../src/scheduler/scheduler.ts'
 import type { ClusterView } from '../../src/scheduler/view.ts'
 import { isJob, type ServiceSpec } from '../../src/spec/service/service-spec.ts'
+import { capabilityLabels } from '../../src/spec/versions/capabilities.ts'
 import { IDLE_PARTS, NEVER, NOTHING_OBSERVED } from '../host/idle-parts.ts'
 import { createSimulatedEngine } from './health/simulated-engine.ts'
 import { isUp, type SimulatedContainer, toLocalContainer, toReport } from './simulated-container.ts'
@@ -212,8 +213,7 @@ export const createSimulatedHost = (
     killDeadlines: new Map() as ReadonlyMap<string, number>,
     memory: 1e9,
     arch: 'amd64',
-    /** Without capabilities, it counts as a host of an older release. */
-    engineLabels: {} as Record<string, string>,
+    engineLabels: capabilityLabels(),
     ...startNode([]),
     containers: new Map<string, SimulatedContainer>(),
     engine: createSimulatedEngine(time),

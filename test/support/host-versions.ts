@@ -1,23 +1,19 @@
-// What the hosts of each released version advertise, as their sources have it.
+// What the hosts of released versions advertise, as their sources have it.
 import { advertisedCapabilities, capabilityLabels } from '../../src/spec/versions/capabilities.ts'
+import { VERSION_LABEL } from '../../src/spec/versions/version-floor.ts'
 
-const OF_1_1_0 = `outcomes networks removal releases images host-health handlers settings alerts schedules autoscale custody
-  templates api hooks file-mounts image-mounts volume-relabel jobs optional-dependencies restart-unhealthy replace-timeout`
-const OF_1_5_0 = `${OF_1_1_0} image-locality lifecycle recovery address`
-const OF_1_9_4 = `${OF_1_5_0} deploys conversion project-files upgrade drains ingress`
+export type HostVersion = '1.0.0' | '1.9.4' | '1.18.0' | 'current'
 
-const RELEASED = { '1.0.0': '', '1.1.0': OF_1_1_0, '1.5.0': OF_1_5_0, '1.9.4': OF_1_9_4 }
+const isNewer = (label: string): boolean => /scratch-copies|reachable-from/.test(label)
 
-export type HostVersion = keyof typeof RELEASED | 'current'
+/** For a host's record. Nothing reads the capabilities of 1.9.4. */
+export const engineLabelsOf = (version: HostVersion): Record<string, string> => {
+  if (version === 'current') return capabilityLabels()
+  if (version === '1.0.0') return {}
+  const labels = Object.entries(capabilityLabels()).filter(([label]) => !isNewer(label))
+  return { ...Object.fromEntries(labels), [VERSION_LABEL]: version }
+}
 
 /** For a host's view. */
 export const capabilitiesOf = (version: HostVersion): string[] =>
-  version === 'current'
-    ? advertisedCapabilities(capabilityLabels())
-    : (RELEASED[version].match(/\S+/g) ?? [])
-
-/** For a host's record. */
-export const engineLabelsOf = (version: HostVersion): Record<string, string> =>
-  Object.fromEntries(
-    capabilitiesOf(version).map((name) => [`io.serfnode.capability.${name}`, 'true']),
-  )
+  advertisedCapabilities(engineLabelsOf(version))

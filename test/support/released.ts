@@ -33,6 +33,7 @@ export const RELEASES = {
   hosts: commitOf('1.0.0'),
   networks: commitOf('1.1.0'),
   routes: commitOf('1.9.4'),
+  members: commitOf('1.18.0'),
 }
 
 export type Release = {

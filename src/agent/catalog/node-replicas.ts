@@ -22,7 +22,7 @@ export type NodeReplicasOptions = {
 }
 
 const MAX_LISTING_BYTES = 64 * 1024 * 1024
-/** The hosts of an older release never send one. */
+/** A host that cannot be reached never sends one. */
 const FIRST_LISTING_MS = 30_000
 const SAVE_INTERVAL_MS = 500
 

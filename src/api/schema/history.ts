@@ -35,7 +35,7 @@ const MachineUsageSchema = v.strictObject({
 })
 
 export const UsageSchema = v.strictObject({
-  machine: v.optional(described(MachineUsageSchema, 'The whole machine. An older node omits it.')),
+  machine: v.optional(described(MachineUsageSchema, 'The whole machine.')),
   usage: v.record(
     v.string(),
     v.array(

@@ -34,7 +34,7 @@ export const NodeSchema = v.strictObject({
   role: v.string(),
   address: v.optional(
     describedString(
-      'The address that `NAME.node.serf` resolves to on this node, even while the service is hidden. Older nodes do not send it.',
+      'The address that `NAME.node.serf` resolves to on this node, even while the service is hidden.',
     ),
   ),
   cluster: v.string(),
@@ -105,7 +105,7 @@ export const HealthSchema = v.strictObject({ status: v.picklist(['ok']) })
 const SettingsStatusesSchema = v.array(
   v.strictObject({
     name: v.string(),
-    state: v.picklist(['applied', 'pending', 'unreachable', 'too-old']),
+    state: v.picklist(['applied', 'pending', 'unreachable']),
     problems: v.array(describedString('What it could not apply.')),
     steps: StepsSchema,
   }),

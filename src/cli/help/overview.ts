@@ -31,7 +31,7 @@ export const renderOverview = (): string => {
       ...ENGINE_OPTIONS.map(([flags, purpose]) => formatRow(flags, purpose)),
     ],
     [
-      `Older spellings: ${aliases.join(', ')}`,
+      `Short forms: ${aliases.join(', ')}`,
       'More: serfnode help COMMAND; for the variables: serfnode help environment',
     ],
   ]

@@ -1,7 +1,6 @@
 import type { Logger } from '../../lib/log.ts'
 import { canConnectTcp } from '../../lib/net.ts'
 import { monotonicNow, pause } from '../../lib/time.ts'
-import { trackHiddenServices } from '../legacy/hidden-services.ts'
 import { describeJoinFailure } from './join-problem.ts'
 import { gossipAddress, type JoinCandidate, type LostMember, planJoins } from './join-targets.ts'
 import { createPeerProblemLog } from './problem-log.ts'
@@ -61,10 +60,8 @@ const SELF_JOIN_THRESHOLD = 4
 export const stayJoined = async (options: StayJoinedOptions): Promise<void> => {
   const { self, signal, random = Math.random, now = monotonicNow } = options
   const { report, retain } = createPeerProblemLog(options)
-  const hidden = trackHiddenServices()
-  const watching = watchChanges(options, retain, hidden.observe)
-  const mayLeave = (member: JoinCandidate): boolean =>
-    member.tags?.['stopping'] !== undefined || hidden.includes(member)
+  const watching = watchChanges(options, retain)
+  const mayLeave = (member: JoinCandidate): boolean => member.tags?.['stopping'] !== undefined
   const lastTriedAt = new Map<string, number>()
   const jitter = (ms: number): number => ms * (0.85 + 0.3 * random())
   let exchanges = 0
@@ -141,12 +138,10 @@ export const stayJoined = async (options: StayJoinedOptions): Promise<void> => {
 const watchChanges = async (
   { self, changes, members, signal }: StayJoinedOptions,
   retainProblems: (keep: (peer: string) => boolean) => void,
-  onAlive: (members: readonly JoinCandidate[]) => void,
 ): Promise<void> => {
   for await (const _ of changes(signal)) {
     const alive = members().filter(({ id, status }) => status === 'alive' && id !== self)
     retainProblems((peer) => !alive.some((member) => gossipAddress(member) === peer))
-    onAlive(alive)
   }
 }
 

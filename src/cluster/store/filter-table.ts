@@ -7,10 +7,11 @@ import type { Table } from './table.ts'
 
 /**
  * - `unidentified`: gossip has not brought its host id yet, and it may be a removed one.
+ * - `old`: it gets the table once, from which it learns whether its data was superseded.
  * - `removed`: it gets only `notice`, from which it learns that.
  */
 export type PeerStanding =
-  | { kind: 'member' | 'unidentified' }
+  | { kind: 'member' | 'unidentified' | 'old' }
   | { kind: 'removed'; notice: readonly TableEntry[] }
 
 export type PeerFilter = {
@@ -38,10 +39,12 @@ const WITHHELD_INDEX = 'withheld'
 /** The table as a peer may read it. `standing` is asked at each use, because a long poll outlasts it. */
 export const filterTable = (table: ReadableTable, standing: () => PeerStanding): ReadableTable => ({
   changes: table.changes,
-  index: () => (standing().kind === 'removed' ? WITHHELD_INDEX : table.index()),
+  index: () => (['removed', 'old'].includes(standing().kind) ? WITHHELD_INDEX : table.index()),
   since: (index) => {
     const peer = standing()
     if (peer.kind === 'removed') return { index: WITHHELD_INDEX, records: [...peer.notice] }
+    if (peer.kind === 'old')
+      return { index: WITHHELD_INDEX, records: index ? [] : table.since(index).records }
     if (peer.kind === 'member') return table.since(index)
     const message = 'gossip has not brought the host id of the caller yet'
     throw new UnidentifiedPeerError('not-known', message, { retryable: true })

@@ -4,10 +4,11 @@ import { hostDisplayState, UNREACHABLE } from '../../cluster/catalog/display-sta
 import type { Docker } from '../../drivers/docker/client.ts'
 import { describeError } from '../../lib/errors.ts'
 import { formatAdvice } from '../../lib/steps.ts'
+import { isHostReporting } from '../../views/diagnosis/replica-diagnosis.ts'
 import type { HostView } from '../../views/placement-view.ts'
 import type { Machines } from '../../views/text/machines.ts'
 import { createBridgeLink } from '../bridge/bridge.ts'
-import { convertOlderAnswers } from '../legacy/older-node.ts'
+import { refuseOldHosts } from '../nodes/refuse-old-hosts.ts'
 import { createNodeClient } from './node-client.ts'
 import { type Explanation, hasApiCode, type RequestFailure } from './node-error.ts'
 
@@ -49,20 +50,19 @@ export const createHostClient = (
   signal: AbortSignal,
   timeoutMs?: number,
 ) => {
-  const convert = convertOlderAnswers(() => client.get('/v1/hosts'))
-  const client = createNodeClient(createBridgeLink(docker, id), {
-    signal,
-    timeoutMs,
-    explain,
-    convert,
-  })
+  const client = createNodeClient(createBridgeLink(docker, id), { signal, timeoutMs, explain })
   return {
     ...client,
     docker,
     id,
     signal,
     services: async () => (await client.get('/v1/projects')).services,
-    hosts: (query: { without?: string } = {}) => client.get('/v1/hosts', query),
+    /** Refuses a cluster in which hosts below the floor are at work, as they can be beside 1.18.0. */
+    hosts: async (query: { without?: string } = {}) => {
+      const view = await client.get('/v1/hosts', query)
+      if (!view.clone) refuseOldHosts(view.hosts.filter(isHostReporting))
+      return view
+    },
     /** Adds the members to `hosts` if needed to tell a host that left from an unreachable one. */
     machines: async (hosts: readonly HostView[]): Promise<Machines> => {
       if (hosts.every((host) => hostDisplayState(host) !== UNREACHABLE))

@@ -10,12 +10,6 @@ const READ_TIMEOUT_MS = 60_000
 const WATCH_WAIT_MS = 30_000
 const LINES = 'application/x-ndjson'
 
-/** Changes what a node has answered before the caller sees it. */
-export type AnswerConverter = {
-  response<Response extends object>(path: string, response: Response): Response
-  failure(path: string, error: NodeError): Promise<NodeError>
-}
-
 type NodeClientOptions = {
   signal: AbortSignal
   /** For `get` and `post`. By default a POST lasts for as long as the node answers other requests. */
@@ -24,13 +18,12 @@ type NodeClientOptions = {
   explain?(failure: RequestFailure): Explanation
   /** For a node that is not trusted: whether a response is usable. */
   accepts?(path: keyof GetRoutes, response: object): boolean
-  convert?: AnswerConverter
 }
 
 /** Calls fail as `exchange` does. The client needs no closing. */
 export const createNodeClient = (
   link: NodeLink,
-  { signal, timeoutMs, explain, accepts = () => true, convert }: NodeClientOptions,
+  { signal, timeoutMs, explain, accepts = () => true }: NodeClientOptions,
 ) => {
   setMaxListeners(0, signal)
   const explained = ({ failure }: NodeError) => new NodeError(failure, explain?.(failure))
@@ -40,7 +33,7 @@ export const createNodeClient = (
       yield* exchange(link, path, { ...request, signal }) as AsyncIterable<Line>
     } catch (error) {
       if (!(error instanceof NodeError)) throw error
-      throw await (convert?.failure(path, explained(error)) ?? explained(error))
+      throw explained(error)
     }
   }
 
@@ -52,7 +45,7 @@ export const createNodeClient = (
     const response = await lastOf(
       send<GetRoutes[Path]>(path + toQuery(query), { timeoutMs: limitMs }),
     )
-    if (response && accepts(path, response)) return convert?.response(path, response) ?? response
+    if (response && accepts(path, response)) return response
     throw explained(noAnswer('malformed', `its response to ${path} has an unexpected format`))
   }
 
@@ -91,11 +84,8 @@ export const createNodeClient = (
       lastOf(send(path, { method: 'POST', body, timeoutMs })) as Promise<PostRoutes[Path]>,
 
     /** Posts, and yields the lines of the response as they arrive. */
-    async *follow<Path extends keyof FollowRoutes>(path: Path, body?: object, query: Query = {}) {
-      const request = { method: 'POST', body, accept: LINES } as const
-      for await (const line of send<FollowRoutes[Path]>(path + toQuery(query), request))
-        yield convert?.response(path, line) ?? line
-    },
+    follow: <Path extends keyof FollowRoutes>(path: Path, body?: object, query: Query = {}) =>
+      send<FollowRoutes[Path]>(path + toQuery(query), { method: 'POST', body, accept: LINES }),
 
     /** The replaced and failed containers of a host, not yet validated. */
     previousLogs: (query: Query) =>

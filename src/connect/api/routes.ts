@@ -72,7 +72,7 @@ export type PostRoutes = Record<PathWithoutResponse, undefined> &
 export type ProjectProgress = {
   services: readonly ServiceView[]
   over: boolean
-  /** The releases that an `up` has made. An older node does not send it. */
+  /** The releases that an `up` has made. */
   released?: readonly NewRelease[]
 }
 

@@ -18,6 +18,7 @@ import {
 import { commandPrefix } from '../clusters/command-prefix.ts'
 import type { ConnectContext } from '../context.ts'
 import { findHostNode, findNodeOutage } from '../nodes/find-host.ts'
+import { OldHostError, refuseOldNode } from '../nodes/refuse-old-hosts.ts'
 import { connectHostEngine, type HostEngineOptions, isHostReachable } from './host-engines.ts'
 
 const RESPONSE_TIMEOUT_MS = 30_000
@@ -91,6 +92,7 @@ export const connectClusterEngines = async (
   }
   const container = await findHostNode(docker)
   if (!container) return { engines }
+  refuseOldNode(container)
   const outage = findNodeOutage(container)
   if (outage) return partial(formatAdvice(outage, commandPrefix(context)))
   const node = createHostClient(docker, container.Id, signal)
@@ -111,6 +113,7 @@ export const connectClusterEngines = async (
     return { engines: toHostEngines(node, placement, options), node, placement }
   } catch (error) {
     signal.throwIfAborted()
+    if (error instanceof OldHostError) throw error
     return partial(describeSilence(error, commandPrefix(context)))
   }
 }

@@ -65,7 +65,7 @@ const findRemoteChild = async (
   await docker.ping().catch((cause: unknown) => {
     throw new CommandError('failed', `node ${name} does not run commands for other machines`, {
       cause,
-      hint: 'it has SERFNODE_API=read or off, or an older version of Serfnode; run the command on its machine',
+      hint: 'it has SERFNODE_API=read or off; run the command on its machine',
     })
   })
   return { docker, containerId }

@@ -6,6 +6,7 @@ import { LABEL } from '../../runtime/labels.ts'
 import { createHostClient, type HostClient } from '../api/host-client.ts'
 import type { ConnectContext } from '../context.ts'
 import { isNode } from './nodes.ts'
+import { refuseOldNode } from './refuse-old-hosts.ts'
 
 const isHostSetting = (variable: string): boolean =>
   /^SERFNODE_HOST=(1|true|yes|on)$/i.test(variable)
@@ -18,20 +19,26 @@ export const isHostNode = (env: NodeJS.ProcessEnv): boolean =>
 export const runsServices = ({ Config }: ContainerInspect): boolean =>
   Config.Env.some(isHostSetting)
 
+type ContainerReader = Pick<Docker, 'listContainers' | 'inspectContainer'>
+
 /** Finds the node that runs this engine's services, however it was started. */
 export const findHostNode = async (
-  docker: Pick<Docker, 'listContainers' | 'inspectContainer'>,
-): Promise<ContainerInspect | undefined> => {
+  docker: ContainerReader,
+): Promise<ContainerInspect | undefined> => (await listHostNodes(docker))[0]
+
+/** The one that runs comes first. There are several while one is replaced. */
+export const listHostNodes = async (docker: ContainerReader): Promise<ContainerInspect[]> => {
   const containers = await docker.listContainers({ all: true, labels: [LABEL.image] })
   const errors: unknown[] = []
   const inspect = (id: string) =>
     inspectIfExists(docker, id).catch((error: unknown) => void errors.push(error))
   const nodes = await Promise.all(containers.filter(isNode).map(({ Id }) => inspect(Id)))
-  const hostNodes = nodes.filter((node) => node && runsServices(node))
-  const running = hostNodes.find((node) => node?.State.Running)
+  const hostNodes = nodes
+    .flatMap((node) => (node && runsServices(node) ? node : []))
+    .sort((a, b) => Number(b.State.Running) - Number(a.State.Running))
   // The engine does not inspect a container while it changes it. That matters only if it may be the one.
-  if (!running && errors.length > 0) throw errors[0]
-  return running ?? hostNodes[0]
+  if (!hostNodes[0]?.State.Running && errors.length > 0) throw errors[0]
+  return hostNodes
 }
 
 /** `host` names the engine's machine in the error. */
@@ -66,13 +73,18 @@ export const assertNoOutage = (node: ContainerInspect): void => {
 export const findHost = async (context: ConnectContext): Promise<HostClient | undefined> => {
   const docker = await context.docker()
   const node = await findHostNode(docker)
+  refuseOldNode(node)
   return node?.State.Running ? createHostClient(docker, node.Id, context.signal) : undefined
 }
 
 /** Like `findHost`, but throws CommandError `no-node`. */
-export const requireHost = async (context: ConnectContext): Promise<HostClient> => {
+export const requireHost = async (
+  context: ConnectContext,
+  { mayBeOld = false } = {},
+): Promise<HostClient> => {
   const docker = await context.docker()
   const node = await findHostNode(docker)
+  if (!mayBeOld) refuseOldNode(node)
   if (!node?.State.Running) {
     throw new CommandError('no-node', 'no node runs services on this host', {
       hint: node

@@ -48,7 +48,7 @@ export const connectEnginesFromAnyMember = async (
     : { engines: [...engines, ...(await connectThroughGateway(context, coverage))] }
 }
 
-/** The listing is refused in a cluster without hosts, and by a node of an older release. */
+/** The listing is refused in a cluster without hosts. */
 const warnUnlessRefused = (error: unknown, context: ConnectContext): undefined => {
   context.signal.throwIfAborted()
   const hasAnswered = error instanceof NodeError && error.failure.status > 0

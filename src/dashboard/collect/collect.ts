@@ -70,7 +70,6 @@ const collectFromHost = (target: Member, context: CollectContext) => {
   ) =>
     watch(context, `/v1/${key}`, {
       target,
-      isOptional: true,
       onValue: (value) => Object.assign(data, { [key]: select(value) }),
       onError: () => Object.assign(data, { [key]: undefined }),
     })

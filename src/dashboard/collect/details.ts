@@ -28,7 +28,7 @@ export const fetchDetails = async (
   let machine: MachineUsage | undefined
 
   await forEachConcurrently(members, CONCURRENCY, async (target) => {
-    // Nodes of older releases keep no usage history.
+    // A node that does not answer leaves a gap.
     const response = await connectMember(cluster.link(), { target, signal })
       .get('/v1/usage')
       .catch(() => undefined)

@@ -1,6 +1,5 @@
 import { setMaxListeners } from 'node:events'
 import type { Member } from '../../api/client/api-types.ts'
-import { isRefusal } from '../../connect/api/node-error.ts'
 import type { GetRoutes, WatchRoutes } from '../../connect/api/routes.ts'
 import { pause } from '../../lib/time.ts'
 import type { ClusterData } from '../cluster-data.ts'
@@ -17,12 +16,9 @@ export type CollectContext = {
 /** A node that changes constantly is not queried more often than this. */
 const MIN_INTERVAL_MS = 200
 const RETRY_MS = 1_000
-const UNSUPPORTED_RETRY_MS = 60_000
 
 type WatchHandlers<T> = {
   target?: Member
-  /** An older node refuses the path. */
-  isOptional?: boolean
   onValue(value: T): void
   onError?(error: unknown): void
 }
@@ -31,7 +27,7 @@ type WatchHandlers<T> = {
 export const watch = async <Path extends keyof WatchRoutes>(
   { link, onChange, signal }: CollectContext,
   path: Path,
-  { target, isOptional, onValue, onError }: WatchHandlers<GetRoutes[Path]>,
+  { target, onValue, onError }: WatchHandlers<GetRoutes[Path]>,
 ): Promise<void> => {
   const client = connectMember(link, { target, signal })
   for (; !signal.aborted; await pause(RETRY_MS, signal)) {
@@ -48,7 +44,6 @@ export const watch = async <Path extends keyof WatchRoutes>(
     } catch (error) {
       if (signal.aborted) return
       onError?.(error)
-      if (isOptional && isRefusal(error)) await pause(UNSUPPORTED_RETRY_MS, signal)
       if (!signal.aborted) onChange()
     }
   }

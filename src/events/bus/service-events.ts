@@ -17,7 +17,6 @@ import {
   type ServiceEntry,
 } from '../../cluster/catalog/replicas/service-entries.ts'
 import { SERVICE_EVENTS, type ServiceEventType } from '../../spec/event-names.ts'
-import { isProbedAgain } from '../legacy/adopted-replicas.ts'
 import type { EventSubject, ServiceEvent } from './types.ts'
 
 type SubjectChange = readonly [ServiceEventType, EventSubject]
@@ -85,7 +84,7 @@ const rememberReplicas = (
     replicas.map((replica) => {
       const before = known.get(replica.id)
       if (!before) return replica
-      if (replica.health === 'unknown' || isProbedAgain(before, replica)) return before
+      if (replica.health === 'unknown') return before
       return replica.host === undefined && before.host ? { ...replica, host: before.host } : replica
     }),
   )

@@ -5,7 +5,6 @@ import { toServiceKey } from '../../lib/replica-key.ts'
 import { clusterNetworks } from '../../scheduler/addresses/cluster-networks.ts'
 import { AddressError } from '../../scheduler/addresses/errors.ts'
 import { withNetworks } from '../../scheduler/addresses/plan-edits.ts'
-import { canRunProxy } from '../../scheduler/ingress/proxies.ts'
 import { readIngressSettings } from '../../scheduler/ingress/settings.ts'
 import { findPortConflict } from '../../scheduler/port-conflicts.ts'
 import { updateRecord } from '../../scheduler/records/define-record.ts'
@@ -67,9 +66,7 @@ const findSubnetPool = ({ services }: ClusterState): string | undefined =>
 
 const findWriter = (view: ClusterView): string | undefined =>
   [...view.state.hosts]
-    .flatMap(([id, host]) =>
-      canRunProxy(host) && !host.isSyncing && isWorking(view, id) ? id : [],
-    )
+    .flatMap(([id, host]) => (!host.isSyncing && isWorking(view, id) ? id : []))
     .sort()[0]
 
 /** Whole specs are not compared, since hosts of two releases would then undo each other's writes. */

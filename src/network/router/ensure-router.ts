@@ -3,8 +3,6 @@ import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { ensureHelper, startHelper } from '../../drivers/docker/helpers/lifecycle.ts'
 import { NetworkError } from '../errors.ts'
-import { isRunningFirstRouter } from '../legacy/first-router.ts'
-import { isRunningSecondRouter } from '../legacy/second-router.ts'
 import {
   type HostFeatures,
   ROUTER_VERSION,
@@ -37,9 +35,7 @@ export const ensureRouter = (
   })
 
 const hasUsableVersion = (router: ContainerInspect): boolean =>
-  router.Config.Labels[ROUTER_VERSION_LABEL] === ROUTER_VERSION ||
-  isRunningFirstRouter(router) ||
-  isRunningSecondRouter(router)
+  router.Config.Labels[ROUTER_VERSION_LABEL] === ROUTER_VERSION
 
 const isCurrent = (router: ContainerInspect, { uplink }: RouterSpec) => {
   const endpoint = router.NetworkSettings.Networks[uplink.network]

@@ -7,7 +7,6 @@ import { embedScript } from '../../lib/embed-script.ts'
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { pollUntil } from '../../lib/time.ts'
-import { hasDnsForwarder } from '../legacy/first-router.ts'
 import {
   DOCKER_RESOLVER,
   parseListedServers,
@@ -19,7 +18,7 @@ import type { Router } from './router.ts'
 import { ROUTER_NAME } from './router-container.ts'
 
 export type NameServerFollowerOptions = {
-  docker: Pick<Docker, 'inspectContainer' | 'restartContainer' | 'removeContainer' | 'version'>
+  docker: Pick<Docker, 'inspectContainer' | 'restartContainer' | 'version'>
   router: Pick<Router, 'exec' | 'status'>
   /** The words after `nameserver` in the host's resolv.conf. */
   readHostServers(): Promise<string>
@@ -48,10 +47,7 @@ export const createNameServerFollower = (options: NameServerFollowerOptions) => 
   }
 
   /** Undefined on Podman, whose resolver is outside the router. */
-  const readFacts = async (
-    container: ContainerInspect,
-    hostServers: readonly string[],
-  ): Promise<UpstreamFacts | undefined> => {
+  const readFacts = async (hostServers: readonly string[]): Promise<UpstreamFacts | undefined> => {
     const text = await router.exec(['sh', '-ec', READ_SCRIPT, 'sh', hostServers.join(' ')])
     if (!text.includes(`\nnameserver ${DOCKER_RESOLVER}\n`)) return undefined
     const listed = parseListedServers(text)
@@ -61,17 +57,13 @@ export const createNameServerFollower = (options: NameServerFollowerOptions) => 
       dockerServers: listed ?? parseServers(text.split('\n')[0] ?? ''),
       isListed: listed !== undefined,
       doubtsNxdomain: Number(ApiVersion.split('.')[1]) < DOCKER_24_API_MINOR,
-      hasForwarder: hasDnsForwarder(container),
     }
   }
 
-  /** An old router is removed, so that its successor needs no restart for the next change. */
   const restart = async (container: ContainerInspect, facts: UpstreamFacts): Promise<void> => {
     const servers = facts.hostServers.join(' ')
     log.warn({ servers }, "restarting the router, which cannot reach the host's new name server")
-    await (facts.hasForwarder
-      ? docker.restartContainer(container.Id, { timeoutS: 0 })
-      : docker.removeContainer(container.Id, { force: true, volumes: true }))
+    await docker.restartContainer(container.Id, { timeoutS: 0 })
     restartedFor = servers
     const next = await pollUntil(findRouter, { ...RESTART_POLL, signal })
     if (next) await apply(next, facts.hostServers)
@@ -84,7 +76,7 @@ export const createNameServerFollower = (options: NameServerFollowerOptions) => 
     const [start, servers] = [`${container.Id} ${container.State.StartedAt}`, hostServers.join(' ')]
     if (applied?.start === start && applied.servers === servers) return
     if (restartedFor !== servers) restartedFor = undefined
-    const facts = await readFacts(container, hostServers)
+    const facts = await readFacts(hostServers)
     isPodman = facts === undefined
     const plan = facts && planUpstreams(facts)
     if (facts && plan?.type === 'restart' && restartedFor === undefined)

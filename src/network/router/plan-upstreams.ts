@@ -19,8 +19,6 @@ export type UpstreamFacts = {
   isListed: boolean
   /** Before version 24, Docker asks the next server after an NXDOMAIN that is not authoritative. */
   doubtsNxdomain: boolean
-  /** A router of version 1 asks only Docker's resolver. */
-  hasForwarder: boolean
 }
 
 export type UpstreamPlan =
@@ -46,10 +44,10 @@ const isLoopback = (server: string): boolean => /^(127\.|0\.0\.0\.0$|::1$)/.test
 const isDirect = (server: string): boolean => isAddress(server, 4) && !isLoopback(server)
 
 /** A restart cuts connections, so a new IPv6 server is passed over if there is another. */
-const needsRestart = ({ hostServers, dockerServers, hasForwarder }: UpstreamFacts): boolean => {
+const needsRestart = ({ hostServers, dockerServers }: UpstreamFacts): boolean => {
   const [first] = hostServers
   if (first === undefined || first === dockerServers[0]) return false
-  return !hasForwarder || isLoopback(first) || !hostServers.some(isDirect)
+  return isLoopback(first) || !hostServers.some(isDirect)
 }
 
 const chooseServers = ({ hostServers, dockerServers, isListed }: UpstreamFacts): string[] => {

@@ -8,7 +8,7 @@ export const ROUTER_VERSION_LABEL = 'io.serfnode.router-version'
 
 /**
  * Raise this with any change of the router's scripts or of its container's settings. A router of
- * another version is replaced, which cuts the connections through it, unless `legacy/` keeps it.
+ * another version is replaced, which cuts the connections through it.
  */
 export const ROUTER_VERSION = '3'
 

@@ -5,13 +5,13 @@ import type { Docker, ImageInspect } from '../../drivers/docker/client.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { createProgress, type Progress } from '../../lib/terminal/progress.ts'
 import { VERSION } from '../../lib/version.ts'
+import { isNewerVersion } from '../../spec/versions/version-floor.ts'
 import type { OperationContext } from '../context.ts'
 import { findInstalledFile } from '../installed-files.ts'
 import { buildBaseImage } from './build-base-image.ts'
 import {
   type BuildIdentity,
   buildIdentityOf,
-  isNewerVersion,
   readBuildIdentity,
   supersedesBuild,
 } from './build-identity.ts'

@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { LABEL } from '../../runtime/labels.ts'
+import { isNewerVersion } from '../../spec/versions/version-floor.ts'
 import { hashImageInputs, listImageFiles } from './image-files.ts'
 import { readNodePin } from './node-runtime.ts'
 
@@ -11,7 +12,7 @@ export const PACKAGES_LABEL = 'io.serfnode.packages'
 /** Identifies a build of Serfnode, alike on every machine, processor and base image. */
 export type BuildIdentity = {
   version: string
-  /** The hash of the files that the image is built from. Images up to 1.1.0 have none. */
+  /** The hash of the files that the image is built from. The oldest images have none. */
   content?: string | undefined
 }
 
@@ -42,13 +43,6 @@ export const packagesFetchedAt = ({ Config }: Parameters<typeof buildIdentityOf>
 
 export const isSameBuild = (a: BuildIdentity, b: BuildIdentity): boolean =>
   a.version === b.version && a.content === b.content
-
-/** `dev`, the version of an image that was built by hand, is neither newer nor older than another. */
-export const isNewerVersion = (version: string, than: string): boolean =>
-  // The first `localeCompare` of a process takes 8 ms.
-  version !== than &&
-  /^\d/.test(version) &&
-  version.localeCompare(than, 'en', { numeric: true }) > 0
 
 /** Whether `build` is a newer version than `existing`, or a changed build of the same version. */
 export const supersedesBuild = (build: BuildIdentity, existing: BuildIdentity): boolean =>

@@ -47,7 +47,6 @@ import {
 } from '../hosts/address/trial.ts'
 import { awaitCluster } from '../hosts/await-cluster.ts'
 import { HOST_NODE } from '../hosts/host-node.ts'
-import { choosesAddresses } from '../legacy/host-address.ts'
 import { withNodeLock } from '../replace-node/node-lock.ts'
 import { findUsedHostPorts, firstFreePort, GOSSIP_PORT } from '../run-node/gossip-port.ts'
 import { requestToken } from './cluster-token.ts'
@@ -90,7 +89,7 @@ const tryAddresses = async (trial: Trial): Promise<AddressChoice | undefined> =>
   const hosts = first ? [] : await listLiveHosts(client)
   const members = hosts.flatMap(({ gossip }) => gossip ?? [])
   const towards = members.map(({ addr }) => addr)
-  const others = hosts.filter((host) => !host.isSelf && choosesAddresses(host))
+  const others = hosts.filter((host) => !host.isSelf)
   const [host, own, used, dialers] = await Promise.all([
     describeHostNetwork(added, { towards }),
     first && trial.companions && describeHostNetwork(local, { towards: [] }),
@@ -127,7 +126,7 @@ const findMovableHost = async (client: HostClient): Promise<AddressedHost | unde
     client.docker.inspectContainer(client.id),
     client.docker.readText(client.id, ADDRESS_CHOICE_FILE),
   ])
-  if (!self || others.length > 0 || !choosesAddresses(self)) return undefined
+  if (!self || others.length > 0) return undefined
   const { addresses, fixed } = await readListeners(client.docker, node.Id, self)
   const hasRemoteMember = members.some(
     ({ addr, status }) => status === 'alive' && addr !== self.gossip?.addr,

@@ -3,6 +3,7 @@ import { createHostClient, type HostClient } from '../../connect/api/host-client
 import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { findHost, findHostNode, requireHost } from '../../connect/nodes/find-host.ts'
 import { findNodes, listNodes } from '../../connect/nodes/nodes.ts'
+import { isOldNode, refuseOldHosts } from '../../connect/nodes/refuse-old-hosts.ts'
 import type { FileToWrite } from '../../drivers/docker/api/archive.ts'
 import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
 import { CommandError } from '../../lib/command-error.ts'
@@ -53,6 +54,8 @@ export const deployHost = async (
   const joins = localHost ? undefined : await findClusterToJoin(local, options)
   const login = checked?.login ?? (await checkLogin(target.host, context.signal))
   const machine = { ...target, login }
+  const running = await findHostNode(target.docker)
+  if (running?.State.Running && isOldNode(running)) refuseOldHosts([{ name: target.host.at }])
   const provideImage = await planHostImage(machine, context)
   await clearExcludedHost(target.docker, context)
   await assertNoOtherHostNode(target.docker, target.host.at)

@@ -68,7 +68,7 @@ export const checkNewHost = async (
       continue
     }
     for (const line of formatProblems(findings.map(asWarning), err.paint)) err.line(line)
-    if (result === 'alone') warn(err, 'no other host with a tunnel is up, so that is not checked')
+    if (result === 'alone') warn(err, 'no other host is up, so that is not checked')
     return name
   }
 }

@@ -1,8 +1,7 @@
 import { formatStep, listStepLines } from '../../lib/steps.ts'
+import { isNewerVersion } from '../../spec/versions/version-floor.ts'
 import { withHostState } from '../../views/diagnosis/problem-title.ts'
 import { isHostReporting } from '../../views/diagnosis/replica-diagnosis.ts'
-import { isNewerVersion } from '../base-image/build-identity.ts'
-import { predatesTunnels } from '../legacy/without-router.ts'
 import { failed, isFailed, ok, unchecked, type Verdict, warning } from './finding.ts'
 import { findOverload, type Observation, toFix } from './observation.ts'
 
@@ -68,11 +67,10 @@ export const judgeNode = (observation: Observation, portsFix: string | undefined
     )
   const address = judgeAddress(observation)
   if (isFailed(address)) return address
-  const needsRouter = !predatesTunnels(observation)
-  if (needsRouter && !engine.value.isRouterRunning) return failed('its router does not run', status)
+  if (!engine.value.isRouterRunning) return failed('its router does not run', status)
   if (!node.value)
     return failed(`its node could not run the checks: ${node.problem}`, loadFix ?? status)
-  return ok(needsRouter ? 'its node and its router run' : 'its node runs')
+  return ok('its node and its router run')
 }
 
 export const judgeVersion = (observation: Observation, all: readonly Observation[]): Verdict => {

@@ -1,11 +1,10 @@
-import { predatesTunnels } from '../legacy/without-router.ts'
 import { type Finding, isFailed, needsFix } from './finding.ts'
 import { judgeCluster } from './judge-cluster.ts'
 import { hasRoundTrip } from './judge-tunnel.ts'
 import type { Observation } from './observation.ts'
 
 export type Admission = {
-  /** `alone`: the others are too old for a tunnel, or it is the command's own host and none is up. */
+  /** `alone`: it is the command's own host, and no other is up. */
   result: 'connected' | 'alone' | 'unconnected'
   /** Those about the host, and the ways to and from it. */
   findings: Finding[]
@@ -26,14 +25,14 @@ export const judgeNewHost = (
   const findings = judgeCluster(all).filter((finding) => involves(finding, id))
   const ways = findings.filter(({ peer }) => peer)
   const own = all.find(({ host }) => host.id === id)
-  const others = all.filter((each) => each !== own && !predatesTunnels(each))
+  const others = all.filter((each) => each !== own)
   const isConnected = others.some(
     (other) =>
       own &&
       hasRoundTrip(own, other) &&
       !ways.some((way) => involves(way, other.host.id) && isFailed(way)),
   )
-  const isAlone = own !== undefined && others.length === 0 && (isLocal || all.length > 1)
+  const isAlone = own !== undefined && others.length === 0 && isLocal
   return {
     result: isConnected ? 'connected' : isAlone ? 'alone' : 'unconnected',
     findings,

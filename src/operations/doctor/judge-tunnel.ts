@@ -1,5 +1,4 @@
 import { splitHostPort } from '../../lib/net.ts'
-import { predatesTunnels } from '../legacy/without-router.ts'
 import { failed, ok, unchecked, type Verdict, warning } from './finding.ts'
 import { adviseStatus } from './judge-host.ts'
 import { judgePorts, listClosed } from './judge-ports.ts'
@@ -14,8 +13,6 @@ export const hasRoundTrip = (from: Observation, to: Observation): boolean =>
   findPeer(from, to)?.isAnswering === true
 
 export const judgeTunnel = (from: Observation, to: Observation): Verdict => {
-  const old = [from, to].find(predatesTunnels)
-  if (old) return unchecked(`the Serfnode on ${old.host.name} is too old to have one`)
   const problem = from.tunnels.problem ?? from.node.problem
   if (problem !== undefined) return unchecked(problem)
   const peer = findPeer(from, to)

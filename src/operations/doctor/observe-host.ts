@@ -1,6 +1,5 @@
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import { describeError } from '../../lib/errors.ts'
-import { hasDnsForwarder } from '../../network/legacy/first-router.ts'
 import { DNS_FORWARDER } from '../../network/router/router-container.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import type { ProbeTarget } from '../../views/schema/host-probe.ts'
@@ -79,8 +78,7 @@ const lookUpOutside = async (
   const { reply = 'silent' } = value?.resolvers[0] ?? {}
   if (reply === 'silent') return { problem: 'the host itself gets no answer' }
   if (!router) return NO_ROUTER
-  const via = hasDnsForwarder(router) && DNS_FORWARDER
-  const lookup = probeInContainer(engine, router.Id, { type: 'lookup', ...via })
+  const lookup = probeInContainer(engine, router.Id, { type: 'lookup', ...DNS_FORWARDER })
   return attempt(lookup.then(({ reply }) => reply))
 }
 

@@ -6,6 +6,7 @@ import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { connectHostEngine, isHostReachable } from '../../connect/engine/host-engines.ts'
 import { findHostNode } from '../../connect/nodes/find-host.ts'
 import { primaryContainerName } from '../../connect/nodes/nodes.ts'
+import { refuseOldNode } from '../../connect/nodes/refuse-old-hosts.ts'
 import type { ContainerSummary, Docker, DockerNetwork } from '../../drivers/docker/client.ts'
 import { describeError } from '../../lib/errors.ts'
 import { splitServiceKey } from '../../lib/replica-key.ts'
@@ -75,6 +76,7 @@ export const downProject = async (
   checkUserProject(name)
   const docker = await context.docker()
   const node = await findHostNode(docker)
+  refuseOldNode(node)
   const host = node && createHostClient(docker, node.Id, context.signal)
   const survey = () =>
     Promise.all([

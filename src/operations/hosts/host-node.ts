@@ -9,6 +9,7 @@ import {
   runsServices,
 } from '../../connect/nodes/find-host.ts'
 import { isNode, listNodes } from '../../connect/nodes/nodes.ts'
+import { refuseOldNode } from '../../connect/nodes/refuse-old-hosts.ts'
 import type {
   ContainerInspect,
   ContainerSummary,
@@ -26,14 +27,14 @@ import { VERSION } from '../../lib/version.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { ensureHostNetwork } from '../../runtime/replicas/host-network.ts'
 import { HOST_VOLUME_SCOPE } from '../../runtime/replicas/replica-container.ts'
+import { isNewerVersion } from '../../spec/versions/version-floor.ts'
 import { renewSerfnodeImage, SERFNODE_IMAGE } from '../base-image/base-image.ts'
-import { buildIdentityOf, isNewerVersion } from '../base-image/build-identity.ts'
+import { buildIdentityOf } from '../base-image/build-identity.ts'
 import type { OperationContext } from '../context.ts'
 import { listLeftovers } from '../replace-node/leftovers.ts'
 import { nameTakenError } from '../replace-node/node-lock.ts'
-import { recoverNode, withRecoveredNode } from '../replace-node/recover-node.ts'
-import { replaceNode } from '../replace-node/replace-node.ts'
-import { createNodeSession, type NodeSession } from '../replace-node/session.ts'
+import { recoverNode } from '../replace-node/recover-node.ts'
+import { createNodeSession, type NodeSession, UPGRADE_TIMEOUT_MS } from '../replace-node/session.ts'
 import { findEngineAccess } from '../run-node/engine-access.ts'
 import { assertRunsNodes } from '../run-node/security-modes.ts'
 import { fetchNodeStatus } from '../run-node/watch-children.ts'
@@ -43,8 +44,6 @@ import { isUpgradeFor, lagsBehindImage } from '../upgrade/plan-upgrade.ts'
 export const HOST_NODE = HOST_VOLUME_SCOPE
 export const HOST_VOLUME = `${HOST_NODE}:${STATE_DIR}`
 export const HOST_ENV = ['SERFNODE_HOST=1', 'ROLE=host', 'NODE_NAME={host}']
-
-export const UPGRADE_TIMEOUT_MS = 120_000
 
 /** Returns this engine's host node, after starting, creating or upgrading it as needed. */
 export const ensureHostNode = async (
@@ -59,8 +58,13 @@ export const ensureHostNode = async (
     findRecoveredHostNode(session, containers),
     docker.inspectImage(SERFNODE_IMAGE),
   ])
-  const upgrade = found && (await findUpgrade(docker, found, image, context))
-  const node = upgrade ? await upgradeHostNode(upgrade, session, context) : found
+  refuseOldNode(found)
+  const isUpgraded = found && (await findUpgrade(docker, found, image, context))
+  if (isUpgraded) {
+    const { upgradeHost } = await import('../upgrade/on-host/upgrade-host.ts')
+    await upgradeHost({ imageName: SERFNODE_IMAGE, renewsRouter: false }, context)
+  }
+  const node = isUpgraded ? await findHostNode(docker) : found
   if (node?.State.Running) {
     assertNoOutage(node)
     await warnOfIgnoredSerfIp(docker, node, context)
@@ -109,33 +113,6 @@ const findRecoveredHostNode = async (
   else if (named?.State.Running && runsServices(named)) return named
   return findHostNode(docker)
 }
-
-const upgradeHostNode = (image: ImageInspect, session: NodeSession, context: OperationContext) =>
-  withRecoveredNode({ name: HOST_NODE, image: SERFNODE_IMAGE }, session, async () => {
-    const { docker, progress } = session
-    // A concurrent command may have upgraded it meanwhile.
-    const old = await findHostNode(docker)
-    if (!old || !isUpgradeFor(old, image)) return old
-    progress.update('upgrading the node of this host')
-    const [config, status, named] = await Promise.all([
-      hostNodeConfig(docker, image, old.Config.Env, context),
-      fetchNodeStatus(docker, old.Id),
-      inspectIfExists(docker, HOST_NODE),
-    ])
-    if (named && named.Id !== old.Id) throw hostNameTaken()
-    const start = async (): Promise<string> => {
-      const { Id } = await docker.createContainer(HOST_NODE, config)
-      await docker.startContainer(Id)
-      return Id
-    }
-    // The new node needs any ports that the old one has published for other hosts.
-    const order = status && status.reach !== 'hosts' ? 'start-first' : 'stop-first'
-    const { id } = await replaceNode(
-      { name: HOST_NODE, oldId: old.Id, order, start, requiresChildren: false },
-      session,
-    )
-    return docker.inspectContainer(id)
-  })
 
 /**
  * The new image for a node that `up` started, if Serfnode was upgraded or its image rebuilt since.

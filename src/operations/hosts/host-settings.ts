@@ -6,7 +6,6 @@ import { warn } from '../../lib/terminal/screen.ts'
 import { pollUntil } from '../../lib/time.ts'
 import { IMAGE_CLEANUP, isIngressSetting } from '../../spec/settings/host-settings.ts'
 import type { OperationContext } from '../context.ts'
-import { assertKnownToNode } from '../legacy/host-settings.ts'
 import { watchDefaultBinding } from './address/default-binding.ts'
 import { startHost } from './host-node.ts'
 import {
@@ -32,7 +31,6 @@ export const applyHostSettings = async (
   const settings = await loadIngressChanges(changes, context.cwd)
   const client = await startHost(context)
   const cluster = await client.hosts()
-  assertKnownToNode(cluster, Object.keys(settings))
   for (const text of checkNamesInSettings(settings, cluster)) warn(context.err, printable(text))
   await checkFloatingAddress(client, settings['floating_address'])
   await client.post('/v1/settings', { settings })

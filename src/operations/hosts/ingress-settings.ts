@@ -11,10 +11,8 @@ import {
   parseIngressSettings,
 } from '../../spec/ingress/settings.ts'
 import { isIngressSetting, MAX_SETTING_LENGTH } from '../../spec/settings/host-settings.ts'
-import { VERSIONED_KEYS } from '../../spec/versions/versioned-keys.ts'
 import { readTextFile, tryReadText } from '../../spec/yaml/read-file.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
-import { refuseOlderHosts } from './refuse-older-hosts.ts'
 
 type Changes = Record<string, string>
 
@@ -44,19 +42,13 @@ const readAuthority = async (path: string): Promise<string> => {
   return pem
 }
 
-/**
- * Returns a warning for each name that matches nothing. Throws CommandError `conflict` if a host is too
- * old for names: it would stop trusting the addresses beside them too.
- */
+/** Returns a warning for each name that matches nothing. */
 export const checkNamesInSettings = (
   { trusted_proxies = '', default_certificate = '' }: Changes,
-  { hosts, replicas, ingress }: Pick<PlacementView, 'hosts' | 'replicas' | 'ingress'>,
+  { replicas, ingress }: Pick<PlacementView, 'replicas' | 'ingress'>,
 ): string[] => {
   const settings = parseIngressSettings({ trusted_proxies, default_certificate })
   const [name, services = []] = [settings.defaultCertificate, settings.trustedProxies?.services]
-  const { since } = VERSIONED_KEYS['proxy-settings']
-  if (name) refuseOlderHosts(hosts, since, 'for default_certificate')
-  if (services.length > 0) refuseOlderHosts(hosts, since, 'for a service in trusted_proxies')
   const deployed = replicas.map(({ project, service }) => toServiceKey(project, service))
   const names = name ? [name, toWildcard(name)] : []
   const hasRoute = ingress?.urls.some((url) => url.certificate && names.includes(url.name))

@@ -1,8 +1,8 @@
 import { STATE_DIR } from '../../cluster/secret/secret-file.ts'
 import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
-import { ignoreMissingRoute } from '../../connect/legacy/missing-routes.ts'
 import { findHostNode } from '../../connect/nodes/find-host.ts'
 import { listNodes } from '../../connect/nodes/nodes.ts'
+import { refuseOldNode } from '../../connect/nodes/refuse-old-hosts.ts'
 import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { parseReplicaId } from '../../lib/replica-key.ts'
@@ -66,12 +66,9 @@ export const listIdleHostData = async (
   const replicas = containers.map(({ Labels }) => parseReplicaId(Labels[LABEL.replica] ?? ''))
   const hasApp = [...services, ...replicas].some(({ project }) => project !== INGRESS_PROJECT)
   if (hosts.length !== 1 || hasApp || oneOffs.length > 0) return undefined
-  const [{ items }, shared] = await Promise.all([
-    host.get('/v1/kv'),
-    host.get('/v1/settings').catch(ignoreMissingRoute),
-  ])
+  const [{ items }, shared] = await Promise.all([host.get('/v1/kv'), host.get('/v1/settings')])
   const resets = [...HOST_SETTING_NAMES, ...INGRESS_SETTING_NAMES, IMAGE_CLEANUP].flatMap((name) =>
-    shared?.settings[name] ? `${name}=` : [],
+    shared.settings[name] ? `${name}=` : [],
   )
   return [
     ...(items.length > 0 ? [`shared values (${serfnode} kv rm KEY)`] : []),
@@ -212,6 +209,7 @@ export const drainAndRemoveHost = async (
 ): Promise<string | undefined> => {
   const node = await findHostNode(docker)
   if (!node) return undefined
+  refuseOldNode(node)
   await docker.startContainer(node.Id)
   const leaving = createHostClient(docker, node.Id, context.signal)
   const placement = await awaitCluster(leaving)

@@ -8,7 +8,6 @@ import { LABEL } from '../../runtime/labels.ts'
 import { imageNameKey } from '../../spec/service/image-identity.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import { HOST_NODE } from '../hosts/host-node.ts'
-import { hasImagesApi } from '../legacy/up/old-node.ts'
 import type { ImageUse } from './service-images.ts'
 
 export type DeployedImageView = ApiBody<'DeployedImages'>['images'][number]
@@ -16,7 +15,7 @@ export type DeployedImageView = ApiBody<'DeployedImages'>['images'][number]
 export type ClusterConnection = { host: HostClient; cluster: PlacementView }
 
 export type ClusterImages = {
-  /** Of all hosts. Undefined if this host's node is too old to tell. */
+  /** Of all hosts. Undefined if no image is used. */
   architectures: readonly string[] | undefined
   /** The image that `up` last deployed under the name, from any host. */
   findDeployed(use: Pick<ImageUse, 'ref' | 'platform'>): DeployedImageView | undefined
@@ -52,7 +51,7 @@ export const readClusterImages = async (
   const { host, cluster } = connection
   const names = [...new Set(uses.map(({ ref }) => ref))]
   const answer =
-    names.length > 0 && hasImagesApi(cluster)
+    names.length > 0 && cluster.hosts.length > 0
       ? await host.post('/v1/images/resolve', { names })
       : undefined
   const others = cluster.hosts.filter(({ id }) => id !== cluster.self)

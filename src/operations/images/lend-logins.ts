@@ -2,7 +2,6 @@ import type { ApiBody } from '../../api/schema/components.ts'
 import type { CredentialStore } from '../../drivers/docker/credentials.ts'
 import { specImages } from '../../spec/service/image-identity.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
-import { hasImagesApi } from '../legacy/up/old-node.ts'
 import type { ClusterConnection } from './cluster-images.ts'
 
 /** Lets the other hosts pull the images of these specs with the user's logins, for a few minutes. */
@@ -11,7 +10,7 @@ export const lendLogins = async (
   store: Pick<CredentialStore, 'forImage'>,
   { host, cluster }: ClusterConnection,
 ): Promise<void> => {
-  if (cluster.hosts.length < 2 || !hasImagesApi(cluster)) return
+  if (cluster.hosts.length < 2) return
   const digests = new Set(specs.flatMap(specImages).flatMap((image) => image.image_digest ?? []))
   const entries = [...digests].map(async (digest) => {
     // Without a login, a host gets the image from another host.

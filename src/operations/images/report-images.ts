@@ -1,7 +1,6 @@
 // Tells a host's node which images a command has built or pulled there. The node removes only those.
 
 import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
-import { ignoreMissingRoute } from '../../connect/legacy/missing-routes.ts'
 import { findHostNode } from '../../connect/nodes/find-host.ts'
 import type { BuildProgress, Docker } from '../../drivers/docker/client.ts'
 import { describeError } from '../../lib/errors.ts'
@@ -36,7 +35,7 @@ export const withImageReports = async <Result>(
 
   const send = async (images: ObtainedImage[]): Promise<void> => {
     host ??= (node ?? findNode)()
-    await (await host)?.post('/v1/images/obtained', { images }).catch(ignoreMissingRoute)
+    await (await host)?.post('/v1/images/obtained', { images })
   }
   const warnOfFailure = (error: unknown): void => {
     const problem = `the node will not remove an image that it could not be told of: ${describeError(error)}`

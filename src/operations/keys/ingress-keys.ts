@@ -7,7 +7,7 @@ import {
   createAgentClient,
   createMemberClient,
 } from '../../connect/api/agent-client.ts'
-import { isMissingRoute } from '../../connect/legacy/missing-routes.ts'
+import { hasApiCode } from '../../connect/api/node-error.ts'
 import { describeError } from '../../lib/errors.ts'
 import { pollUntil } from '../../lib/time.ts'
 
@@ -21,8 +21,8 @@ export const fetchIngressKeys = async (
 ): Promise<IngressKeysReport> => {
   let report: IngressKeysReport
   const onError = (error: unknown): undefined => {
-    // A node without this route has no ingress either.
-    if (!isMissingRoute(error)) report ??= { error: describeError(error) }
+    // A node that runs no services has no ingress either.
+    if (!hasApiCode(error, 'no-route')) report ??= { error: describeError(error) }
   }
   for (const { id, name } of (await listHosts(context).catch(onError)) ?? []) {
     const answer = await createMemberClient(context, id).get('/v1/keys/ingress').catch(onError)

@@ -3,7 +3,6 @@
 
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
-import { isMissingRoute } from '../../connect/legacy/missing-routes.ts'
 import { describeError } from '../../lib/errors.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
@@ -39,16 +38,11 @@ export const refreshServiceFiles = async (
       warn(err, `${service} keeps its configs and secrets; to read them again, add -f FILE to -p`)
       continue
     }
-    const stored = await storeFiles(
-      host,
-      { project: project.name, service },
-      onDisk,
-      context,
-    ).catch((error: unknown) => (isMissingRoute(error) ? keepFiles(error) : Promise.reject(error)))
+    const stored = await storeFiles(host, { project: project.name, service }, onDisk, context)
     const containers = own.flatMap((target) =>
       target.service === service ? target.containers : [],
     )
-    if (stored) await Promise.all(containers.map((container) => writeFiles(container, stored)))
+    await Promise.all(containers.map((container) => writeFiles(container, stored)))
   }
 }
 
@@ -60,7 +54,7 @@ const storeFiles = async (
   { project, service }: { project: string; service: string },
   onDisk: readonly ReplicaFile[],
   context: OperationContext,
-): Promise<StoredFiles | undefined> => {
+): Promise<StoredFiles> => {
   const { err } = context
   checkTotalFileSize([{ files: onDisk }])
   const contents = new Map(onDisk.map(({ path, content }) => [path, content]))

@@ -1,5 +1,4 @@
 import { ignoreNotFound } from '../../runtime/remove-container.ts'
-import { checkRemovalOnOldHost } from '../legacy/replica-requests.ts'
 import { awaitReplicas } from './await-replicas.ts'
 import { attemptEach, type ReplicaControl, withoutProblems } from './replica-control.ts'
 import {
@@ -19,7 +18,7 @@ export const removeReplicas = async (
   { volumes }: { volumes: boolean },
 ): Promise<ReplicaProblem[]> => {
   const problems = [
-    ...targets.flatMap(findRemovalProblem),
+    ...targets.filter(({ view, engine }) => view && !engine).map(outOfReach),
     ...(await control.request(targets.filter(takesRequests), { action: 'remove', volumes })),
     ...(await attemptEach(
       targets.filter(({ view }) => !view),
@@ -34,9 +33,4 @@ export const removeReplicas = async (
     timeoutText: 'has not been removed',
   })
   return [...problems, ...unconfirmed]
-}
-
-const findRemovalProblem = (target: ReplicaTarget): ReplicaProblem | [] => {
-  if (!target.view) return []
-  return target.engine ? checkRemovalOnOldHost(target) : outOfReach(target)
 }

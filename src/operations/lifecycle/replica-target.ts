@@ -2,7 +2,6 @@
 
 import type { HostEngine } from '../../connect/engine/cluster-engines.ts'
 import { describeUnreachable } from '../../connect/engine/host-engines.ts'
-import { acceptsAction } from '../../connect/legacy/request-fields.ts'
 import type { Hint } from '../../lib/command-error.ts'
 import type { Advice } from '../../lib/steps.ts'
 import { isFinalState } from '../../spec/task/status.ts'
@@ -98,16 +97,9 @@ export const isJob = ({ view }: ReplicaTarget): boolean => view?.run !== undefin
 
 export const isMember = ({ view }: ReplicaTarget): boolean => view?.members_needed !== undefined
 
-const hostTakes =
-  (action: 'stop' | 'shutdown') =>
-  ({ host, engine }: ReplicaTarget): boolean =>
-    engine !== undefined && host !== undefined && acceptsAction(host, action)
-
-/** Whether its host can be asked to start it, to remove it, or to keep it stopped. */
-export const takesRequests = hostTakes('stop')
-
-/** Whether its host can be asked to stop or restart its container. */
-export const isStoppedByHost = hostTakes('shutdown')
+/** Whether its host can be asked to start, stop or remove it. */
+export const takesRequests = ({ host, engine }: ReplicaTarget): boolean =>
+  engine !== undefined && host !== undefined
 
 /** What kept a command from acting on a replica. */
 export type ReplicaProblem = {

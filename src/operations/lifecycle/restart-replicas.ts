@@ -7,9 +7,9 @@ import { attempt, type ReplicaControl } from './replica-control.ts'
 import {
   hasProcess,
   isMember,
-  isStoppedByHost,
   type ReplicaProblem,
   type ReplicaTarget,
+  takesRequests,
 } from './replica-target.ts'
 import { dependsOn, inStartOrder, type ServiceLinks } from './service-graph.ts'
 import { startAtOnce } from './start-replicas.ts'
@@ -98,7 +98,7 @@ const restartContainer = async (
 ): Promise<{ problems: ReplicaProblem[]; startedAt: number }> => {
   const { context } = control
   const stop = { action: 'restart', timeoutS } as const
-  const failures = isStoppedByHost(target)
+  const failures = takesRequests(target)
     ? await stopByHost(control, [target], stop, () => allowOutage)
     : await attempt([target], context, () => stopByEngine(container, stop, context.signal))
   let startedAt = 0

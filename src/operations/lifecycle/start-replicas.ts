@@ -2,7 +2,6 @@
 // container, write the files and run the hooks. The command starts a job that has run.
 
 import { judgeStart } from '../../runtime/replicas/start-verdict.ts'
-import { checkStartOnOldHost } from '../legacy/replica-requests.ts'
 import { awaitReplicas, findStartObstacle } from './await-replicas.ts'
 import { awaitsHooksOf, splitAtPreStart } from './hooks.ts'
 import { attemptEach, type ReplicaControl, withoutProblems } from './replica-control.ts'
@@ -91,7 +90,7 @@ const findStartProblem = (target: ReplicaTarget): ReplicaProblem | [] => {
   if (stuck && !status)
     return { target, message: `${target.container} does not run: ${stuck}`, steps }
   if (target.containers.length > 0 || isStartedByHost(target)) return []
-  if (!isJobThatHasRun(target)) return checkStartOnOldHost(target)
+  if (!isJobThatHasRun(target)) return []
   const hint = [{ text: 'run it again with', command: `serfnode up ${target.service}` }]
   return { target, message: `${targetName(target)} is a job whose container is gone`, hint }
 }

@@ -7,18 +7,12 @@ import { toServiceKey } from '../../lib/replica-key.ts'
 import { ignoreNotFound } from '../../runtime/remove-container.ts'
 import { isFinalState } from '../../spec/task/status.ts'
 import { listEngineContainers, type ProjectContainer } from '../containers/project-containers.ts'
-import {
-  checkSignalOnOldHost,
-  checkStopOnOldHost,
-  killOnOldHost,
-} from '../legacy/replica-requests.ts'
 import { takeLastCopies } from '../volumes/copy-now.ts'
 import { awaitReplicas } from './await-replicas.ts'
 import { attemptEach, type ReplicaControl, withoutProblems } from './replica-control.ts'
 import {
   hasProcess,
   isAtRest,
-  isStoppedByHost,
   outOfReach,
   type ReplicaProblem,
   type ReplicaTarget,
@@ -58,9 +52,9 @@ export const stopReplicas = async (
     return allowOutage === true || targets.filter(isOwn).length >= count
   }
   for (const group of inStartOrder(targets, await control.services()).toReversed()) {
-    const others = group.filter((target) => !isStoppedByHost(target))
+    const others = group.filter((target) => !takesRequests(target))
     const failures = await Promise.all([
-      stopByHost(control, group.filter(isStoppedByHost), stop, allowsOutage),
+      stopByHost(control, group.filter(takesRequests), stop, allowsOutage),
       halt(control, others, (container) => stopByEngine(container, stop, control.context.signal)),
     ])
     problems.push(...(await confirmStops(control, group, failures.flat())))
@@ -83,7 +77,7 @@ export const stopReplicas = async (
 const halt = async (
   control: ReplicaControl,
   targets: readonly ReplicaTarget[],
-  end: (container: ProjectContainer, target: ReplicaTarget) => Promise<void>,
+  end: (container: ProjectContainer) => Promise<void>,
 ): Promise<ReplicaProblem[]> => {
   // Even one that looks stopped may have been started a moment ago.
   const told = targets.filter(takesRequests)
@@ -96,7 +90,7 @@ const halt = async (
     control.context,
     (target) =>
       currentContainers(target).then((containers) =>
-        Promise.all(containers.filter(hasProcess).map((container) => end(container, target))),
+        Promise.all(containers.filter(hasProcess).map(end)),
       ),
   )
   return [...problems, ...failures]
@@ -118,7 +112,7 @@ const confirmStops = async (
 
 const findStopProblem = (target: ReplicaTarget): ReplicaProblem | [] => {
   if (isAtRest(target)) return []
-  return target.engine ? checkStopOnOldHost(target) : outOfReach(target)
+  return target.engine ? [] : outOfReach(target)
 }
 
 /** Its host may have started another container before it took the request. */
@@ -146,14 +140,15 @@ export const killReplicas = async (
 ): Promise<ReplicaProblem[]> => {
   const problems =
     signalNumber(signal) === SIGKILL
-      ? await confirmStops(control, targets, await halt(control, targets, killForGood))
+      ? await confirmStops(
+          control,
+          targets,
+          await halt(control, targets, (each) => killContainer(each, 'SIGKILL')),
+        )
       : await sendSignal(control, targets, signal)
   for (const target of withoutProblems(targets, problems)) onDone?.(target)
   return problems
 }
-
-const killForGood = (container: ProjectContainer, target: ReplicaTarget): Promise<void> =>
-  killOnOldHost(container, target) ?? killContainer(container, 'SIGKILL')
 
 const sendSignal = async (
   control: ReplicaControl,
@@ -164,7 +159,6 @@ const sendSignal = async (
   const ending = isTerminating ? targets : []
   const problems = [
     ...targets.filter(({ engine }) => !engine).map(outOfReach),
-    ...ending.flatMap((target) => checkSignalOnOldHost(target, signal)),
     ...(await control.request(ending.filter(takesRequests), { action: 'stop' })),
   ]
   const failures = await attemptEach(

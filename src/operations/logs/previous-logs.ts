@@ -6,7 +6,6 @@ import { createHostClient } from '../../connect/api/host-client.ts'
 import type { NodeClient } from '../../connect/api/node-client.ts'
 import { noAnswer } from '../../connect/api/node-error.ts'
 import type { HostEngine } from '../../connect/engine/cluster-engines.ts'
-import { ignoreMissingRoute, isMissingRoute } from '../../connect/legacy/missing-routes.ts'
 import { assertNoOutage, findHostNode } from '../../connect/nodes/find-host.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { describeError } from '../../lib/errors.ts'
@@ -129,9 +128,7 @@ const byCreation = (a: PreviousLog, b: PreviousLog): number =>
   Date.parse(a.created) - Date.parse(b.created)
 
 const describeLeftOut = (host: string, error: unknown): string =>
-  isMissingRoute(error)
-    ? `${host} keeps no logs of replaced containers until it is upgraded`
-    : `the replaced containers of ${host} are left out: ${describeError(error)}`
+  `the replaced containers of ${host} are left out: ${describeError(error)}`
 
 export const deleteSavedLogs = async (
   docker: Docker,
@@ -139,5 +136,5 @@ export const deleteSavedLogs = async (
   signal: AbortSignal,
 ): Promise<void> => {
   const node = await connectNode(docker, signal)
-  await node?.post('/v1/previous-logs/delete', scope).catch(ignoreMissingRoute)
+  await node?.post('/v1/previous-logs/delete', scope)
 }

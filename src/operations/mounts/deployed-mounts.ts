@@ -7,7 +7,7 @@ import type { DeployedMount } from './path-facts.ts'
 
 type Deployment = {
   services: readonly Pick<ServiceView, 'name' | 'mounts'>[]
-  /** The project's containers on this host. They stand in for Docker Compose, and for an older node. */
+  /** The project's containers on this host. They stand in for Docker Compose, and for specs that have no record of their mounts. */
   containers: readonly Pick<ContainerSummary, 'Labels' | 'Mounts'>[]
   cluster: Pick<PlacementView, 'self'> & { hosts: readonly { id: string }[] }
 }

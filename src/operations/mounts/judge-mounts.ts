@@ -2,10 +2,7 @@
 import type { NextStep } from '../../lib/steps.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import { locateMount } from '../../spec/compose/project-paths.ts'
-import { VERSIONED_KEYS } from '../../spec/versions/versioned-keys.ts'
 import { type ConfigProblem, formatProblem } from '../../spec/yaml/config-error.ts'
-import type { PlacementView } from '../../views/placement-view.ts'
-import { refuseUses } from '../up/guards/newer-keys.ts'
 import { refuseProblems, type UpVerdict, warnOfEach } from '../up/plan/verdict.ts'
 import type { MountChange } from './compare-mounts.ts'
 import { adviseOfSwap, describeChange, describeRefusal } from './describe-changes.ts'
@@ -27,11 +24,10 @@ export type ObservedMounts = {
   linkWarnings: readonly string[]
 }
 
-type MountedUp = { project: LoadedProject; cluster: PlacementView; mounts: ObservedMounts }
+type MountedUp = { project: LoadedProject; mounts: ObservedMounts }
 
 export const judgeMounts = (up: MountedUp): UpVerdict[] => [
   ...refuseUnusablePaths(up),
-  ...refuseCopiesBesideOldHosts(up),
   ...refuseSwappedFolders(up),
   ...warnOfEach(describeMountChanges(up)),
   ...warnOfEach(up.mounts.linkWarnings),
@@ -41,15 +37,10 @@ export const judgeMounts = (up: MountedUp): UpVerdict[] => [
 const refuseUnusablePaths = ({ project, mounts }: MountedUp): UpVerdict[] =>
   refuseProblems(locateMessages(project, mounts.plans, 'problem'))
 
-const refuseCopiesBesideOldHosts = ({ project, cluster, mounts }: MountedUp): UpVerdict[] =>
-  mounts.plans.some(({ result }) => result.copy)
-    ? refuseUses([{ ...VERSIONED_KEYS['project-files'], project: project.name }], cluster)
-    : []
-
 const refuseSwappedFolders = ({ project, mounts }: MountedUp): UpVerdict[] =>
   refuseProblems(locateChanges(project, mounts.swaps, describeRefusal, adviseOfSwap))
 
-export const describeMountChanges = ({ project, mounts }: Omit<MountedUp, 'cluster'>): string[] =>
+export const describeMountChanges = ({ project, mounts }: MountedUp): string[] =>
   locateChanges(project, mounts.changes, describeChange).map(formatProblem)
 
 export const describePathWarnings = (project: LoadedProject, plans: readonly MountPlan[]) =>

@@ -12,7 +12,6 @@ import { type PathScan, scanPath } from '../../runtime/mounts/probe/scan-path.ts
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import { isProjectFile, listProjectMounts } from '../../spec/compose/project-paths.ts'
 import { isInImage } from '../installed-files.ts'
-import { findOldHosts } from '../legacy/up/released-keys.ts'
 import { listDeployedMounts } from './deployed-mounts.ts'
 import { type DataFolder, listFolderSources, relocate } from './locate-folder.ts'
 import type { MountDeps } from './mount-deps.ts'
@@ -43,7 +42,6 @@ export const observePaths = async (
     directory: project.source.directory,
     self: cluster.self,
     isOnHost,
-    canCopy: findOldHosts(cluster, project.name, '1.9.4').length === 0,
     names: new Map(cluster.hosts.map(({ id, name }) => [id, name])),
     hosts: new Map(
       deps.engines.map(({ hostId = '' }) => [hostId, { scans: new Map(), notes: [] }]),

@@ -23,8 +23,6 @@ export type PathFacts = {
   self: string
   /** That host has the Compose file, so it is no laptop. */
   isOnHost: boolean
-  /** No host is too old for copies. */
-  canCopy: boolean
   /** Of all hosts, by id. */
   names: ReadonlyMap<string, string>
   /** Of the hosts that have answered, by id, `self` first. */

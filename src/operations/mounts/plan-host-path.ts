@@ -56,7 +56,7 @@ export const restrictToHosts = (
 ): MountPlan => {
   const { source, hosts } = found
   const lacking = [...facts.hosts.keys()].filter((id) => !hosts.includes(id))
-  const isRestricted = facts.canCopy && (lacking.length > 0 || mount.selectsHosts)
+  const isRestricted = lacking.length > 0 || mount.selectsHosts
   const isFile = hosts.some((id) => scanOn(facts, id, source).type === 'file')
   return {
     mount,

@@ -84,9 +84,7 @@ const planFromHost = (
   const [scan, local] = [scanOn(facts, hostId, source), scanHere(facts, mount.source)]
   const isAway = !facts.hosts.has(hostId)
   const copy = isAway ? deployed.find((each) => each.copy)?.copy : hashOf(scan)
-  const obstacle = facts.canCopy
-    ? findObstacle(scan)
-    : 'can be copied only once all hosts run Serfnode 1.6'
+  const obstacle = findObstacle(scan)
   if (!copy || obstacle) return planWithoutCopy(mount, { source, hosts }, obstacle, facts)
   const differing = hosts.filter((id) => (scanOn(facts, id, source).hash ?? copy) !== local.hash)
   const isPassedOver = local.hasContent && differing.length > 0

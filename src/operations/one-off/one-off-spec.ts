@@ -28,7 +28,7 @@ export const prepareOneOffSpec = async (
     up.specSources.drafts.convert,
     { ...deps, asWritten: project },
   )
-  await confirmVerdicts(judgeMounts({ project, cluster, mounts }), deps)
+  await confirmVerdicts(judgeMounts({ project, mounts }), deps)
   const plans = await sendMounts(project, mounts, {
     ...deps,
     engines: toHostEngines(host, cluster),

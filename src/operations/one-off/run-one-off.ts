@@ -12,7 +12,6 @@ import { warn } from '../../lib/terminal/screen.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import { withPathsOfHost } from '../../spec/service/mounted-paths.ts'
 import type { StreamingContext } from '../context.ts'
-import { refuseOlderHosts } from '../hosts/refuse-older-hosts.ts'
 import { selectServices } from '../project/select-services.ts'
 import { findShellFolder } from '../project/shell-folder.ts'
 import { deployServices } from '../up/execute/deploy-services.ts'
@@ -66,7 +65,7 @@ export const runOneOff = async (
   const selected = options.deps === false ? [] : dependencies
   const upOptions = { ...options, services: selected, oneOff: service }
   const prepared = await prepareHosts(await agreeOnPlan(project, upOptions, context), context)
-  const { host, cluster } = prepared
+  const { host } = prepared
   const spec = await prepareOneOffSpec(overridden.project, service, prepared, context)
   if (spec.templates || spec.uses_api)
     warn(err, 'a one-off container gets no templates and no API token from x-serfnode')
@@ -77,12 +76,6 @@ export const runOneOff = async (
   const identity = { project: project.name, service, slug, name }
   const oneOff: OneOff = { ...identity, spec, tty, interactive, autoRemove, useAliases }
   const target = await chooseTargetHost(host, oneOff, overridden.usesLocalPath)
-  if (autoRemove && !options.detach)
-    refuseOlderHosts(
-      cluster.hosts.filter(({ id }) => id === target.id),
-      '1.1.0',
-      'for run --rm',
-    )
   if (!target.isLocal && !err.hidesProgress) err.line(printable(`running on ${target.name}`))
   const placed = { ...oneOff, spec: withPathsOfHost(spec, target.id) }
   return runOnHost(target, placed, { host, detach: options.detach ?? false }, context)

@@ -2,11 +2,10 @@ import { THE_ROUTER } from '../../runtime/networks/start-gate.ts'
 import { CRASH_LOOP, ITS_RECORD, taskState } from '../../spec/task/task-state.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 
-/** How far an update or rollback is. An older node does not tell the replicas' versions. */
+/** How far an update or rollback is. */
 const describeProgress = (service: ServiceView): string => {
   const { state, version, ready, wanted, replicas, trouble } = service
-  if (state !== 'updating' || trouble || replicas.every((replica) => !replica.version))
-    return `${ready} of ${wanted} replicas ready`
+  if (state !== 'updating' || trouble) return `${ready} of ${wanted} replicas ready`
   const updated = replicas.filter(
     (replica) => replica.version === version && taskState(replica) === 'running',
   )

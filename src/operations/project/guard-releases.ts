@@ -40,7 +40,7 @@ const findFate = (
   now: ServiceView | undefined,
 ): string | undefined => {
   if (!now || now.state === 'stopping') return 'removed'
-  // The hosts' own rollback is reported with its cause. An older node names it only in `trouble`.
+  // The hosts' own rollback is reported with its cause.
   if (![now.version, now.rolled_back_from, now.trouble?.version].includes(version))
     return 'replaced'
   // A global service fails with no replicas if no host fits.

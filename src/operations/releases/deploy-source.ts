@@ -1,6 +1,4 @@
-import { omitNewerFields } from '../../connect/legacy/request-fields.ts'
 import type { GitState } from '../../scheduler/releases/release.ts'
-import type { PlacementView } from '../../views/placement-view.ts'
 import type { OperationContext } from '../context.ts'
 
 /** The field by which a request tells the history who made it. */
@@ -17,8 +15,6 @@ export type DeploySource = {
 }
 
 export const describeDeploySource = (
-  cluster: Pick<PlacementView, 'self' | 'hosts'>,
   { git, removed }: DeploySource,
   context: Pick<OperationContext, 'env'>,
-): DeploySource =>
-  omitNewerFields(cluster, { ...describeCaller(context), git, ...(removed?.length && { removed }) })
+): DeploySource => ({ ...describeCaller(context), git, ...(removed?.length && { removed }) })

@@ -1,8 +1,6 @@
 import type { HostClient } from '../../connect/api/host-client.ts'
 import type { ProjectProgress } from '../../connect/api/routes.ts'
 import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
-import { ignoreMissingRoute } from '../../connect/legacy/missing-routes.ts'
-import { omitNewerFields } from '../../connect/legacy/request-fields.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { serviceKeyOf } from '../../lib/replica-key.ts'
 import { printable } from '../../lib/terminal/printable.ts'
@@ -69,23 +67,21 @@ export const prepareRollbacks = async (
   context: Pick<OperationContext, 'env'>,
 ): Promise<PreparedRollback[]> => {
   const cluster = await host.hosts()
-  const history = await host
-    .get('/v1/releases')
-    .catch(to === undefined ? ignoreMissingRoute : undefined)
-  const plans = services.map((service) => planRollback(service, history?.releases ?? [], to))
+  const { releases } = await host.get('/v1/releases')
+  const plans = services.map((service) => planRollback(service, releases, to))
   for (const release of plans.flatMap(({ target }) => target?.release ?? [])) {
     await assertImageExists(host, release)
     await assertFilesExist({ host, cluster }, release)
   }
   return plans.map((plan, index) => {
     const { service, target } = plan
-    const body = omitNewerFields(cluster, {
+    const body = {
       service: service.name,
       version: target?.version,
       ...(to !== undefined && { release: target?.release?.id }),
       ...describeCaller(context),
       queue: services.slice(index + 1).map(serviceKeyOf),
-    })
+    }
     return { ...plan, start: () => host.follow(`/v1/projects/${service.project}/rollback`, body) }
   })
 }

@@ -9,7 +9,6 @@ import { formatAge } from '../../spec/units.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import { formatCommit, formatRelease } from '../../views/text/release-id.ts'
 import type { OperationContext } from '../context.ts'
-import { requireDeploys } from '../legacy/release-history.ts'
 import { warnOfAbsentHosts } from '../project/outcome.ts'
 import { assertSameProject } from '../project/same-project.ts'
 import { confirm } from '../streams/confirm.ts'
@@ -37,7 +36,6 @@ export const undoDeploy = async (
   context: OperationContext,
 ): Promise<ServiceView[]> => {
   const cluster = await host.hosts()
-  requireDeploys(cluster)
   const services = (await host.services()).filter((each) => each.project === project)
   if (services.length === 0) throw new CommandError('not-found', `${project} is not deployed`)
   assertSameProject(

@@ -1,8 +1,9 @@
 import { findHostNode } from '../../connect/nodes/find-host.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { CommandError } from '../../lib/command-error.ts'
+import { isNewerVersion } from '../../spec/versions/version-floor.ts'
 import { SERFNODE_IMAGE } from '../base-image/base-image.ts'
-import { buildIdentityOf, isNewerVersion } from '../base-image/build-identity.ts'
+import { buildIdentityOf } from '../base-image/build-identity.ts'
 
 /** Throws CommandError `conflict` if the machine's host node or its image `serfnode` is newer than `version`. */
 export const assertNoDowngrade = async (

@@ -1,11 +1,12 @@
+import { runsServices } from '../../connect/nodes/find-host.ts'
 import { backupSuffix, listNodes } from '../../connect/nodes/nodes.ts'
+import { isOldNode } from '../../connect/nodes/refuse-old-hosts.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { pollUntil } from '../../lib/time.ts'
 import { inspectChildren } from '../../runtime/children/observe-children.ts'
 import { removeHelpers, removeNode } from '../../runtime/children/remove-node.ts'
 import { stopNodeContainer } from '../../runtime/children/stop-node-container.ts'
 import { toObservedContainer } from '../../runtime/observed-container.ts'
-import { REPLICA_NETWORK } from '../../runtime/replicas/replica-network.ts'
 import { markLeftoverVolumes } from '../../runtime/volumes/leftover-volumes.ts'
 import { nodeStopTimeoutS } from '../run-node/stop-timeout.ts'
 import { findNamed } from './leftovers.ts'
@@ -32,20 +33,22 @@ export const backUpNode = async (docker: Docker, id: string, name: string): Prom
   for (const { Id, Name } of children) await docker.renameContainer(Id, `${Name.slice(1)}${suffix}`)
 }
 
-/** Undoes a replacement of the node `id`, however far that or an earlier undo has come. */
-export const restoreNode = async (docker: Docker, id: string, name: string): Promise<void> => {
+/** Undoes a replacement of the node `id`, however far that or an earlier undo has come. Resolves to whether it runs. */
+export const restoreNode = async (docker: Docker, id: string, name: string): Promise<boolean> => {
   // This comes first: if the old node is gone, its successor must stay.
-  const { Name, NetworkSettings } = await docker.inspectContainer(id)
+  const node = await docker.inspectContainer(id)
+  const { Name } = node
   if (Name.startsWith(`/${name}_before`)) {
     const successor = findNamed(await listNodes(docker), name)
     if (successor) await discardNode(docker, successor.Id)
-    // A node that has given up the address of the services takes it again only when it starts.
-    if (!(REPLICA_NETWORK in NetworkSettings.Networks)) await stopNode(docker, id)
     await restoreChildNames(docker, id, Name.slice(`/${name}`.length))
     // The node is last, because the next command finds the children through it.
     await docker.renameContainer(id, name)
   }
+  // It was stopped for this, and other hosts may be upgraded by now.
+  if (runsServices(node) && isOldNode(node)) return false
   await docker.startContainer(id)
+  return true
 }
 
 /** The volumes stay, because the old and the new node share them, and so do their children. */

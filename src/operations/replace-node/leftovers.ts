@@ -3,16 +3,13 @@
 import { backupSuffix, primaryContainerName } from '../../connect/nodes/nodes.ts'
 import type { ContainerSummary } from '../../drivers/docker/client.ts'
 import { LABEL } from '../../runtime/labels.ts'
-import { findLegacyUpgrade, isLegacyBackup } from '../legacy/replacement-names.ts'
 
 export const findNamed = (nodes: readonly ContainerSummary[], name: string) =>
   nodes.find((node) => primaryContainerName(node) === name)
 
 /** The nodes that were set aside for a new node `name`, the newest first. */
 export const findBackups = (nodes: readonly ContainerSummary[], name: string) =>
-  nodes
-    .filter((node) => isBackup(node, name) || isLegacyBackup(node, name))
-    .sort((a, b) => b.Created - a.Created)
+  nodes.filter((node) => isBackup(node, name)).sort((a, b) => b.Created - a.Created)
 
 export const isBackup = (node: ContainerSummary, name: string): boolean =>
   primaryContainerName(node) === `${name}${backupSuffix(node.Id)}`
@@ -25,13 +22,5 @@ export const findUnfinished = (nodes: readonly ContainerSummary[], name: string)
   )
 
 /** The containers which show that a change to the node `name` is under way, or was interrupted. */
-export const listLeftovers = (nodes: readonly ContainerSummary[], name: string) => {
-  const { successor, predecessors } = findLegacyUpgrade(nodes, name)
-  const found = [
-    ...findBackups(nodes, name),
-    successor,
-    ...predecessors,
-    findUnfinished(nodes, name),
-  ]
-  return found.filter((node) => node !== undefined)
-}
+export const listLeftovers = (nodes: readonly ContainerSummary[], name: string) =>
+  [...findBackups(nodes, name), findUnfinished(nodes, name)].filter((node) => node !== undefined)

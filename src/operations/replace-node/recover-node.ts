@@ -8,11 +8,10 @@ import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
-import { adoptLegacyUpgrade } from '../legacy/adopt-upgrade.ts'
 import { waitUntilUp } from '../run-node/wait-until-up.ts'
 import { watchChildren } from '../run-node/watch-children.ts'
 import { withdrawAnnouncement } from './announce-replacement.ts'
-import { discardNode, restoreNode } from './backup-node.ts'
+import { discardNode, restoreNode, stopNode } from './backup-node.ts'
 import { findBackups, findNamed, findUnfinished, listLeftovers } from './leftovers.ts'
 import { withNodeLock } from './node-lock.ts'
 import type { NodeSession } from './session.ts'
@@ -45,10 +44,9 @@ export const recoverNode = async (
 
 const recover = async (name: string, session: NodeSession): Promise<void> => {
   const { docker, progress } = session
-  const listed = await listNodes(docker)
-  if (listLeftovers(listed, name).length === 0) return
+  const nodes = await listNodes(docker)
+  if (listLeftovers(nodes, name).length === 0) return
   progress.update(`recovering the node ${name} after an interrupted command`)
-  const nodes = await adoptLegacyUpgrade(listed, name, session)
   const backupIds = findBackups(nodes, name).map(({ Id }) => Id)
   const [newestId, ...olderIds] = backupIds
   if (newestId === undefined) {
@@ -58,8 +56,7 @@ const recover = async (name: string, session: NodeSession): Promise<void> => {
     await removeBackups(backupIds, session)
   } else {
     await removeBackups(olderIds, session)
-    await restoreNode(docker, newestId, name)
-    await settle(newestId, session)
+    if (await restoreNode(docker, newestId, name)) await settle(newestId, session)
   }
   await withdrawAnnouncement(docker, name)
   progress.done()
@@ -74,6 +71,7 @@ const resume = async (
 ): Promise<boolean> => {
   // One that has never started may lack its token.
   if (!successor || successor.State === 'created') return false
+  for (const id of backupIds) await stopNode(session.docker, id)
   await session.docker.startContainer(successor.Id).catch(() => {
     // It then counts as exited.
   })

@@ -14,8 +14,6 @@ import { removeBackups, type Successor, takeOver } from './take-over.ts'
 type NodeReplacement = Omit<Successor, 'id'> & {
   /** Undefined for the first node of this name. */
   oldId: string | undefined
-  /** `start-first` is for a host's node that has no ports and no children to give up. */
-  order: 'stop-first' | 'start-first'
   /** Creates and starts the new node, and resolves to its id. */
   start(): Promise<string>
   /** A further check of the new node, while the old one can still be restored. */
@@ -30,7 +28,7 @@ export const replaceNode = (
   withAnnouncement(replacement, session, () => replaceOrUndo(replacement, session))
 
 const replaceOrUndo = async (
-  { oldId, order, start, confirm, ...successor }: NodeReplacement,
+  { oldId, start, confirm, ...successor }: NodeReplacement,
   session: NodeSession,
 ): Promise<{ id: string; address: string }> => {
   const { docker } = session
@@ -38,7 +36,7 @@ const replaceOrUndo = async (
   let id: string | undefined
   try {
     if (oldId !== undefined) {
-      if (order === 'stop-first') await stopNode(docker, oldId)
+      await stopNode(docker, oldId)
       await backUpNode(docker, oldId, successor.name)
     }
     id = await start()
@@ -62,8 +60,8 @@ const undo = async (
   try {
     if (oldId !== undefined) {
       err.line(`undoing the changes to node ${name}`)
-      await restoreNode(docker, oldId, name)
-      err.line(`the old node is running again: ${name}`)
+      const runs = await restoreNode(docker, oldId, name)
+      err.line(`the old node ${runs ? 'is running again' : 'is back, and stays stopped'}: ${name}`)
     } else if (id !== undefined) {
       await ignoreNotFound(discardNode(docker, id))
     }

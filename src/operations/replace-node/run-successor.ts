@@ -47,14 +47,7 @@ export const runSuccessor = async (
   }
   const requiresChildren = wait || (old?.State.Running === true && areChildrenUp(status))
   return replaceNode(
-    {
-      name,
-      oldId: old?.Id,
-      order: 'stop-first',
-      start,
-      requiresChildren,
-      timeoutHint: TIMEOUT_HINT,
-    },
+    { name, oldId: old?.Id, start, requiresChildren, timeoutHint: TIMEOUT_HINT },
     session,
   )
 }

@@ -2,6 +2,8 @@ import type { Docker } from '../../drivers/docker/client.ts'
 import { createProgress, type Progress } from '../../lib/terminal/progress.ts'
 import type { OperationContext } from '../context.ts'
 
+export const UPGRADE_TIMEOUT_MS = 120_000
+
 /** What every step of a replacement needs. */
 export type NodeSession = Pick<OperationContext, 'err' | 'signal' | 'engine'> & {
   /** The node's engine. */

@@ -1,24 +1,17 @@
-import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
+import { createHostClient } from '../../connect/api/host-client.ts'
 import { runsServices } from '../../connect/nodes/find-host.ts'
-import type { Docker } from '../../drivers/docker/client.ts'
-import { isDockerError } from '../../drivers/docker/errors.ts'
-import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { deadlineSignal, pollUntil } from '../../lib/time.ts'
 import { removeNode } from '../../runtime/children/remove-node.ts'
-import { REPLICA_NETWORK } from '../../runtime/replicas/replica-network.ts'
 import { awaitCluster } from '../hosts/await-cluster.ts'
 import { checkChildren } from '../run-node/check-children.ts'
 import { explainStartFailure } from '../run-node/explain-failure.ts'
 import { waitUntilUp } from '../run-node/wait-until-up.ts'
-import { stopNode } from './backup-node.ts'
 import type { NodeSession } from './session.ts'
 
-/** Stops the proxy, and waits up to 2 s for it to exit. */
-const STOP_PROXY = ['s6-svc', '-wD', '-T', '2000', '-d', '/run/service/forward']
 const RETRY_MS = 200
 
 export type Successor = {
@@ -45,12 +38,8 @@ export const takeOver = async (
   const address = await requireUp(successor, session)
   const timeoutMs = deadline - performance.now()
   const hint = (hasGivenUp: boolean) => (hasGivenUp ? undefined : timeoutHint)
-  if (backupIds.length > 0 && runsServices(await docker.inspectContainer(id))) {
-    await requireAnswer(successor, (host) => host.services(), session)
-    for (const backupId of backupIds) await releaseAddress(docker, backupId)
-    // The successor joins the network only now, and may have to migrate it first.
-    await requireAnswer(successor, awaitCluster, session)
-  }
+  if (backupIds.length > 0 && runsServices(await docker.inspectContainer(id)))
+    await requireServices(successor, session)
   await checkChildren(docker, successor, { timeoutMs, requireAll, progress, hint }, session)
   return address
 }
@@ -76,16 +65,12 @@ const requireUp = async (successor: Successor, session: NodeSession): Promise<st
 }
 
 /** Asks again after a failure, because the agent restarts when it learns of changed settings. */
-const requireAnswer = async (
-  successor: Successor,
-  ask: (host: HostClient) => Promise<object>,
-  session: NodeSession,
-): Promise<void> => {
+const requireServices = async (successor: Successor, session: NodeSession): Promise<void> => {
   const { docker, timeoutMs } = session
   const signal = deadlineSignal(timeoutMs, session.signal)
   let cause: unknown
   const attempt = () =>
-    ask(createHostClient(docker, successor.id, signal)).catch(async (error: unknown) => {
+    awaitCluster(createHostClient(docker, successor.id, signal)).catch(async (error: unknown) => {
       if (!signal.aborted) cause = error
       await requireUp(successor, session)
       return undefined
@@ -94,18 +79,4 @@ const requireAnswer = async (
   session.signal.throwIfAborted()
   const problem = `start node ${successor.name}: it does not take over the services of its host`
   throw new CommandError('failed', problem, { cause, hint: successor.timeoutHint })
-}
-
-/** The address of the services is free before the stop, so new connections wait only for a moment. */
-const releaseAddress = async (docker: Docker, id: string): Promise<void> => {
-  if (!(await inspectIfExists(docker, id))?.State.Running) return
-  // Close the connections through the old proxy, so that clients notice at once.
-  await docker.exec(id, { cmd: STOP_PROXY }).catch(() => {
-    // The stop closes them too.
-  })
-  await docker.disconnectNetwork(REPLICA_NETWORK, id).catch((error: unknown) => {
-    // The old node was not connected.
-    if (!isDockerError(error)) throw error
-  })
-  await stopNode(docker, id)
 }

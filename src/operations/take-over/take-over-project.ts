@@ -12,7 +12,6 @@ import { warn } from '../../lib/terminal/screen.ts'
 import { ignoreNotFound } from '../../runtime/remove-container.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import type { OperationContext } from '../context.ts'
-import { hasPreview } from '../legacy/up/old-node.ts'
 import { withNodeLock } from '../replace-node/node-lock.ts'
 import type { Specs } from '../up/adjust-specs.ts'
 import { isComposeContainer, isOneOff } from './compose-containers.ts'
@@ -27,7 +26,7 @@ import { planJournal } from './plan-journal.ts'
 import { setAside } from './set-aside.ts'
 import { undoTakeOver } from './undo-take-over.ts'
 
-type TakeOver = { project: string; specs: Specs; host: HostClient; cluster: PlacementView }
+type TakeOver = { project: string; specs: Specs; host: HostClient }
 
 /** Stores the specs, calls `onStored`, and rejects unless the services get ready. */
 type Deploy<Result> = (signal: AbortSignal, onStored: () => void) => Promise<Result>
@@ -37,7 +36,7 @@ export const takeOverProject = async <Result>(
   deploy: Deploy<Result>,
   context: OperationContext,
 ): Promise<Result> => {
-  const { project, specs, host, cluster } = takeOver
+  const { project, specs, host } = takeOver
   const { docker } = host
   const deps = { ...context, docker, specs, progress: createProgress(context.err) }
   const { Image: image } = await docker.inspectContainer(host.id)
@@ -50,7 +49,7 @@ export const takeOverProject = async <Result>(
     try {
       await writeJournal(docker, { project, image }, journal)
       await markVolumes(docker, journal)
-      if (hasPreview(cluster)) await checkPlacement(project, journal, specs, host)
+      await checkPlacement(project, journal, specs, host)
       await setAside(journal, deps)
       result = await deployWithLateAbort(deploy, context.signal)
       assertWithVolumes(journal, specs, listRemoteReplicas(await host.hosts()))

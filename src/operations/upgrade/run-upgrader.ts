@@ -93,7 +93,7 @@ const upgraderConfig = (
   image: string,
   { router }: UpgradeSteps,
 ): ContainerCreate => {
-  const { NetworkMode, SecurityOpt, UsernsMode, Privileged } = node.HostConfig
+  const { SecurityOpt, UsernsMode, Privileged } = node.HostConfig
   const labelOptions = (SecurityOpt ?? []).filter((option) => option.startsWith('label'))
   return helperConfig({
     Image: image,
@@ -108,7 +108,6 @@ const upgraderConfig = (
     ],
     Labels: { [LABEL.helper]: PURPOSE },
     HostConfig: {
-      NetworkMode,
       Binds: [`${findEngineSocket(node)}:${SOCKET}`],
       SecurityOpt: Privileged ? ['label=disable'] : labelOptions,
       ...(UsernsMode && { UsernsMode }),

@@ -1,7 +1,8 @@
 import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
 import { describeUnreachable, isHostReachable } from '../../connect/engine/host-engines.ts'
-import { findHostNode, requireHost } from '../../connect/nodes/find-host.ts'
+import { findHostNode, listHostNodes, requireHost } from '../../connect/nodes/find-host.ts'
 import { listNodes } from '../../connect/nodes/nodes.ts'
+import { isOldNode, refuseOldHosts } from '../../connect/nodes/refuse-old-hosts.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
 import { printable } from '../../lib/terminal/printable.ts'
@@ -15,10 +16,9 @@ import {
   listAddressedHosts,
 } from '../hosts/address/host-addresses.ts'
 import { awaitCluster } from '../hosts/await-cluster.ts'
-import { UPGRADE_TIMEOUT_MS } from '../hosts/host-node.ts'
 import { listLeftovers } from '../replace-node/leftovers.ts'
 import { recoverNode } from '../replace-node/recover-node.ts'
-import { createNodeSession } from '../replace-node/session.ts'
+import { createNodeSession, UPGRADE_TIMEOUT_MS } from '../replace-node/session.ts'
 import type { Installation } from './plan-upgrade.ts'
 import { isUpgraderRunning, originalName, readInstallation } from './read-installation.ts'
 
@@ -36,9 +36,32 @@ export const openGateway = async (context: OperationContext): Promise<HostClient
     (await docker.inspectContainer(id)).Name.slice(1),
     signal,
   )
-  const { excluded } = await awaitCluster(gateway)
+  const { excluded, hosts } = await awaitCluster(gateway)
   if (excluded !== undefined) throw new CommandError('conflict', excluded)
+  refuseOldHosts(hosts)
   return gateway
+}
+
+/** The command's own host, if its node is below the floor and stopped. Nothing is known of the others. */
+export const surveyStoppedHost = async (
+  context: OperationContext,
+): Promise<{ gateway: HostClient; host: InstalledHost } | undefined> => {
+  const docker = await context.docker()
+  const nodes = await listHostNodes(docker)
+  const [node] = nodes
+  if (!node || !isOldNode(node) || nodes.some(({ State }) => State.Running)) return undefined
+  const names = [...new Set(nodes.map(originalName))]
+  if (names.length > 1)
+    throw new CommandError('conflict', `this host has several nodes: ${names.join(', ')}`, {
+      hint: 'keep the one that ran last, and remove the others with docker rm; their state is in a volume',
+    })
+  const { Name: name } = await docker.info()
+  const installation = await readInstallation(docker, name)
+  const view = { id: '', name, member: '', labels: {}, replicas: 0, fetching: [], warnings: [] }
+  return {
+    gateway: createHostClient(docker, originalName(node), context.signal),
+    host: { ...view, state: 'gone', isSelf: true, installation },
+  }
 }
 
 /** An interrupted upgrade may have left the command's own host without a running node. */

@@ -4,6 +4,8 @@ import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { VERSION } from '../../lib/version.ts'
+import { isBelowFloor } from '../../spec/versions/version-floor.ts'
+import type { HostView } from '../../views/placement-view.ts'
 import { findImageSources } from '../base-image/base-image.ts'
 import {
   type BuildIdentity,
@@ -33,6 +35,7 @@ import {
   type SurveyedHost,
   surveyHosts,
   surveyIdleHosts,
+  surveyStoppedHost,
 } from './survey-hosts.ts'
 
 export type UpgradeOptions = { hosts: readonly string[]; routers?: boolean; dryRun?: boolean }
@@ -47,8 +50,11 @@ export const upgradeCluster = async (
 ): Promise<void> => {
   const { out, err } = context
   if (!dryRun) await recoverGateway(context)
-  const gateway = await openGateway(context)
-  const surveyed = await (dryRun ? surveyHosts(gateway) : surveyIdleHosts(gateway, context))
+  const stopped = await surveyStoppedHost(context)
+  const gateway = stopped?.gateway ?? (await openGateway(context))
+  const surveyed = stopped
+    ? [stopped.host]
+    : await (dryRun ? surveyHosts(gateway) : surveyIdleHosts(gateway, context))
   const all = surveyed.filter((host) => 'installation' in host)
   const packagesSince = Date.now() - (routers ? CURRENT_PACKAGES_MS : MAX_PACKAGE_AGE_MS)
   const target = { ...(await findOwnBuild(all)), packagesSince, renewsRouters: routers === true }
@@ -74,7 +80,8 @@ export const upgradeCluster = async (
     await upgradeInTurn(pending, gateway, context)
   }
   const hasChanged = !dryRun && hosts.some(isPending)
-  if (!routers) noteOlderRouters(hasChanged ? await surveyHosts(gateway) : surveyed, context)
+  if (stopped && hasChanged) noteRemainingHosts((await gateway.hosts()).hosts, context)
+  else if (!routers) noteOlderRouters(hasChanged ? await surveyHosts(gateway) : surveyed, context)
   if (problems.length > 0) throw new CommandError('failed', problems.join('\n'))
 }
 
@@ -96,7 +103,7 @@ const upgradeInTurn = async (
   const { out, err, signal } = context
   try {
     for (const [index, host] of hosts.entries()) {
-      await awaitOtherUpgrades(gateway, context)
+      if (host.installation.node.State.Running) await awaitOtherUpgrades(gateway, context)
       err.line(printable(`upgrading ${host.name} (${index + 1} of ${hosts.length})`))
       await runUpgrader(gateway, host, context)
       const router = host.steps.router ? ', with a new router' : ''
@@ -108,6 +115,12 @@ const upgradeInTurn = async (
     if (now.length > 0) err.line(printable(describeVersions(now)))
     throw error
   }
+}
+
+const noteRemainingHosts = (hosts: readonly HostView[], { err }: StreamingContext): void => {
+  const old = hosts.filter(({ left, version }) => !left && isBelowFloor(version))
+  if (old.length > 0)
+    err.line(printable(`still to upgrade like this: ${old.map(({ name }) => name).join(', ')}`))
 }
 
 const noteOlderRouters = (hosts: readonly SurveyedHost[], context: StreamingContext): void => {

@@ -9,7 +9,6 @@ import type { StandbyView } from '../../views/custody-view.ts'
 import { listVolumes, nameOfHost } from '../../views/diagnosis/custody-notes.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import type { OperationContext } from '../context.ts'
-import { requireVolumeFeature } from '../legacy/volumes/refuse-old-hosts.ts'
 import type { ProjectOptions } from '../project/find-project.ts'
 import { findHostView, openHostAccess, type VolumeCluster } from './host-access.ts'
 import { locateService } from './locate-service.ts'
@@ -45,7 +44,6 @@ const requestCopy = async (
 ): Promise<void> => {
   const { placement } = cluster
   const host = findHostView(placement, standby.from)
-  requireVolumeFeature('requested-copies', [host])
   if (standby.to === undefined)
     throw new CommandError('conflict', `no host can take a copy: ${standby.error}`, {
       steps: standby.steps,

@@ -13,7 +13,6 @@ import type { VolumeEngine } from '../../runtime/volumes/copies/copy-volumes.ts'
 import type { HostView, PlacementView } from '../../views/placement-view.ts'
 import type { OperationContext } from '../context.ts'
 import { awaitCluster } from '../hosts/await-cluster.ts'
-import { requireVolumeFeature } from '../legacy/volumes/refuse-old-hosts.ts'
 
 /** This host's node, and what it saw when the command began. */
 export type VolumeCluster = { local: HostClient; placement: PlacementView }
@@ -54,7 +53,6 @@ export const openHostAccess = async (
   if (!node) throw new CommandError('failed', `${host.name} has no node`)
   const connect: HostAccess['connect'] = (signal) => createHostClient(docker, node.Id, signal)
   const request: HostAccess['request'] = async (action, body) => {
-    requireVolumeFeature('handovers', placement.hosts)
     const { id = '' } = await connect(local.signal).post(`/v1/volumes/${action}`, body)
     return id
   }

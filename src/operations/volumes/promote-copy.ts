@@ -2,17 +2,11 @@ import { CommandError } from '../../lib/command-error.ts'
 import type { CopyView } from '../../views/custody-view.ts'
 import { isHostReporting } from '../../views/diagnosis/replica-diagnosis.ts'
 import type { StreamingContext } from '../context.ts'
-import { adaptPromotion, requireChoiceOfCopy } from '../legacy/volumes/promotion-request.ts'
 import type { ProjectOptions } from '../project/find-project.ts'
 import type { Consent } from '../streams/confirm.ts'
 import { type CopyChoice, chooseCopy, describePromotion } from './choose-copy.ts'
 import { followTransfer } from './follow-transfer.ts'
-import {
-  findHostView,
-  openHostAccess,
-  openVolumeCluster,
-  type VolumeCluster,
-} from './host-access.ts'
+import { openHostAccess, openVolumeCluster, type VolumeCluster } from './host-access.ts'
 import { locateService } from './locate-service.ts'
 
 export type PromoteRequest = ProjectOptions & CopyChoice & { services: readonly string[] }
@@ -29,7 +23,6 @@ export const promoteCopies = async (
   const cluster = await openVolumeCluster(context)
   const { local, placement } = cluster
   const isNamed = copyName !== undefined
-  if (isNamed) requireChoiceOfCopy(findHostView(placement, placement.self))
   const promotions: CheckedPromotion[] = []
   for (const name of services) {
     const { service } = await locateService(name, options, context, cluster)
@@ -59,11 +52,7 @@ export const checkPromotion = async (
   // A host that returns while the user reads the question keeps its data.
   const replace =
     isNamed && placement.hosts.some((host) => host.id === from && isHostReporting(host))
-  const body = adaptPromotion(findHostView(placement, to), copy, {
-    id,
-    volume: volumes[0],
-    replace,
-  })
+  const body = { id, volume: volumes[0], replace }
   const access = await openHostAccess(cluster, to)
   await access.request('promote', { ...body, dry_run: true })
   return { copy, start: () => access.request('promote', body) }

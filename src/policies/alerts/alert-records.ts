@@ -1,11 +1,12 @@
 // What the hosts tell each other about the messages that they have sent.
+
 import type * as v from 'valibot'
 import type { Table } from '../../cluster/store/table.ts'
 import type { AlertRecordSchema } from '../../scheduler/policy-records.ts'
 import { getRecord, updateRecord } from '../../scheduler/records/define-record.ts'
 import { alertCodec, alertErrorCodec } from '../../scheduler/records/kinds.ts'
+import { isIngressFaultId } from '../../views/diagnosis/ingress-faults.ts'
 import type { ClusterProblem } from '../../views/diagnosis/problem.ts'
-import { toReceiverSuffix } from '../legacy/ingress-alert-names.ts'
 
 export type AlertRecord = Omit<v.InferOutput<typeof AlertRecordSchema>, 'problem'> & {
   problem: ClusterProblem
@@ -24,7 +25,8 @@ export const recordSent = (table: Table, receiverId: string, message: AlertRecor
   // The all-clear repeats the problem, but must announce no takeover.
   const { takeovers: _, ...problem } = message.problem
   const { id } = problem
-  updateRecord(table, alertCodec, `${receiverId}${toReceiverSuffix(id)}/${id}`, {
+  // The suffix is part of the stored name.
+  updateRecord(table, alertCodec, `${receiverId}${isIngressFaultId(id) ? '.ingress' : ''}/${id}`, {
     ...message,
     problem: { ...problem, symptoms: [] },
   })

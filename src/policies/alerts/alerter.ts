@@ -41,7 +41,7 @@ export const createAlerter = (table: Table) => {
   return (view: ClusterView, diagnose: () => readonly ClusterProblem[], now: number) => {
     const receivers = listReceivers(readAlertSettings(table, view.state))
     const problems = receivers.some(({ format }) => format !== 'heartbeat') ? diagnose() : []
-    const rank = rankActingHosts(view, 'alerts').indexOf(view.self)
+    const rank = rankActingHosts(view).indexOf(view.self)
     const deliveries: AlertDelivery[] = []
 
     const deliver = (state: ReceiverState, { finish, ...delivery }: AlertDelivery): void => {

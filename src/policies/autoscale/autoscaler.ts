@@ -34,7 +34,7 @@ type ClusterReadings = ReadonlyMap<string, LoadReadings>
 const MAX_STEPS = 10
 
 export const isAutoscaleDecider = (view: ClusterView): boolean =>
-  rankActingHosts(view, 'autoscale')[0] === view.self &&
+  rankActingHosts(view)[0] === view.self &&
   [...view.state.services.values()].some(({ spec }) => spec.autoscale)
 
 export const listMeasuredHosts = ({ slots }: ClusterView): string[] => [
@@ -67,7 +67,7 @@ export const createAutoscaler = (table: Table) => {
         slot,
         load: findLoad(slot, policy, readings, previous),
       }))
-      // A restart interrupts the figures, and a host of 1.1.0 measures only ready replicas.
+      // A restart interrupts the figures.
       const unmeasured = loads.find(({ slot, load }) => load === undefined && !isImpaired(slot))
       const hold = findHold(service, placed) ?? explainMissingFigures(unmeasured?.slot, view)
       const impaired = placed.find(isImpaired)

@@ -57,7 +57,7 @@ export const createCertifier = (table: Table, self: string, secret: () => Secret
   }
 
   return (view: ClusterView, proxies: readonly ProxyStatus[], now: number) => {
-    const hosts = rankActingHosts(view, 'certificates')
+    const hosts = rankActingHosts(view)
     const rank = hosts.indexOf(self)
     const orders: CertificateOrder[] = []
     if (rank < 0) return { orders, query: undefined, waitMs: HOUR_MS }

@@ -97,7 +97,7 @@ const canProve = (
   if (method === 'local') return true
   if (!account?.isUsable) return false
   if (method === 'dns-01') return true
-  const live = proxies.filter(({ state }) => state !== 'unreachable' && state !== 'too-old')
+  const live = proxies.filter(({ state }) => state !== 'unreachable')
   const answering = live.filter(({ thumbprint }) => thumbprint === account.thumbprint)
   const areReady = answering.filter(({ state }) => state === 'current').length === live.length
   return (

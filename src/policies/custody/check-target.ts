@@ -12,15 +12,12 @@ import { type ClusterState, hostName } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
 import { type Folder, listBinds, toConvertStep } from '../../spec/service/folder-conversion.ts'
 import { hostBoundResources, type ServiceSpec } from '../../spec/service/service-spec.ts'
-import { checkHandoverSupport } from '../legacy/custody/refuse-old-hosts.ts'
 
 /** Why no volume can be handed over, or these services cannot leave their host, with the next step. */
 export const checkMovable = (
   state: ClusterState,
   services: readonly string[],
 ): Advice | undefined => {
-  const unsupported = checkHandoverSupport(state)
-  if (unsupported) return unsupported
   for (const [index, spec] of listSpecs(state, services).entries()) {
     const { placement } = spec
     if (placement.is_global)

@@ -10,9 +10,7 @@ import {
   type HostCustody,
   volumeNames,
 } from '../../scheduler/custody/records.ts'
-import { usesProtectionRecords } from '../../scheduler/legacy/custody/spec-protection.ts'
 import { type ClusterView, isSyncing } from '../../scheduler/view.ts'
-import { presumeHeardOf } from '../legacy/custody/unconfirmed-protection.ts'
 
 export const planCommitments = (
   view: ClusterView,
@@ -36,9 +34,8 @@ export const planCommitments = (
     if (current && compareProtection(standby, current.standby) < 0) {
       if (current.relaxing?.level !== level)
         return { ...current, relaxing: { level, at: nextTime } }
-      const change = { volume, at: current.relaxing.at }
-      if (!listCopyHosts(view, own, volume).every((id) => hasHeardOf(view, id, change, clock)))
-        return current
+      const { at } = current.relaxing
+      if (!listCopyHosts(view, own, volume).every((id) => hasHeardOf(view, id, at))) return current
     }
     return standby ? { volume: volume.name, standby } : []
   }
@@ -59,25 +56,15 @@ const listCopyHosts = (
   return known.length > 0 ? known : [...state.hosts.keys()].filter((id) => id !== self)
 }
 
-const hasHeardOf = (
-  view: ClusterView,
-  hostId: string,
-  change: { volume: DataVolume; at: number },
-  clock: number,
-): boolean => {
-  const { self, state, liveness } = view
-  if ((liveness.get(hostId) ?? 'left') === 'left') return true
-  const confirmedAt = state.custody.hosts.get(hostId)?.seen[self]?.relaxedAt ?? 0
-  return presumeHeardOf(view, hostId, change, clock) ?? confirmedAt >= change.at
-}
+const hasHeardOf = ({ self, state, liveness }: ClusterView, hostId: string, at: number): boolean =>
+  (liveness.get(hostId) ?? 'left') === 'left' ||
+  (state.custody.hosts.get(hostId)?.seen[self]?.relaxedAt ?? 0) >= at
 
-/** The volumes whose record of protection must go: they are deleted, or a host would ignore it. */
+/** The volumes whose record of protection must go, because they are deleted. */
 export const listObsoleteProtections = (view: ClusterView): string[] => {
   const { state } = view
   const isInUse = (name: string): boolean =>
     listUsers(state, [{ name }]).length > 0 ||
     [...state.volumes.values()].some((volume) => volume.name === name)
-  return [...state.custody.protections.keys()].filter(
-    (name) => !isSyncing(view) && !(usesProtectionRecords(state) && isInUse(name)),
-  )
+  return [...state.custody.protections.keys()].filter((name) => !isSyncing(view) && !isInUse(name))
 }

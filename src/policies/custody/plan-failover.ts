@@ -7,10 +7,10 @@ import { listCommitments } from '../../scheduler/custody/protection.ts'
 import type { HostCustody } from '../../scheduler/custody/records.ts'
 import { type HostedSeries, listCurrentSeries } from '../../scheduler/custody/standby-series.ts'
 import { toPromoteStep } from '../../scheduler/custody/volume-steps.ts'
-import { recordsProtection } from '../../scheduler/legacy/custody/spec-protection.ts'
 import { isDown, quorumMargin } from '../../scheduler/liveness.ts'
 import { hostName } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
+import { isOldHost } from '../../spec/versions/version-floor.ts'
 import { withoutHost } from './check-takeover.ts'
 
 /** What this host has seen of another that is away. */
@@ -83,6 +83,8 @@ export const findFailoverObstacle = (
   const byHand = toPromoteStep(`if ${name} will not come back, start on the copy`, service)
   if (liveness.get(from) === 'unattended')
     return { text: `the service still runs on ${name}, whose node is stopped; start that node` }
+  if (isOldHost(state.hosts.get(from)))
+    return { text: `the service may still run on ${name}, which is not upgraded`, steps: [byHand] }
   if (quorumMargin(withoutHost(view, from).liveness) <= 0)
     return {
       text: `failover needs more than half of the hosts, and too few are up without ${name}`,
@@ -103,10 +105,8 @@ const findExemption = (view: ClusterView, { from, copy, volumes, isEnded }: Host
   const { isStopped, lastStopAt } = findActivity(view, from, volumes)
   if (isStopped || lastStopAt > (copy?.takenAt ?? 0))
     return 'a service that was stopped does not fail over'
-  const hasAgreed =
-    !recordsProtection(view.state, from) ||
-    listCommitments(view.state, from, volumes).some(
-      ({ standby, relaxing }) => standby.failover && !relaxing,
-    )
+  const hasAgreed = listCommitments(view.state, from, volumes).some(
+    ({ standby, relaxing }) => standby.failover && !relaxing,
+  )
   return hasAgreed ? undefined : `${hostName(view.state, from)} had not heard of failover yet`
 }

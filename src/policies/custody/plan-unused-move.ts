@@ -9,7 +9,6 @@ import { listFolderUsers } from '../../scheduler/data-locality.ts'
 import { isDrained } from '../../scheduler/filters.ts'
 import { type ClusterState, hostName, type VolumeRecord } from '../../scheduler/state.ts'
 import type { ClusterView } from '../../scheduler/view.ts'
-import { checkUnusedMoveSupport } from '../legacy/custody/refuse-old-hosts.ts'
 import { chooseTarget } from './check-target.ts'
 
 const isCurrent = (state: ClusterState, { name, host }: VolumeRecord): boolean =>
@@ -78,9 +77,7 @@ export const chooseUnusedTarget = (
   candidates: readonly string[],
 ): ReturnType<typeof chooseTarget> => {
   const chooseAmong = (ids: readonly string[]) =>
-    chooseTarget(view, [], ids, (id) =>
-      isDrained(view.state, id) ? 'is drained' : checkUnusedMoveSupport(view.state, id),
-    )
+    chooseTarget(view, [], ids, (id) => (isDrained(view.state, id) ? 'is drained' : undefined))
   const preferred = chooseAmong(
     candidates.filter((id) => id === findProjectTarget(view, serviceKey)),
   )

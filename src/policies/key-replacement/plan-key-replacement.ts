@@ -61,8 +61,7 @@ export const planKeyReplacement = (
 }
 
 /** A host that was shut out stays unreachable, so nothing waits for such a one. */
-const isLagging = ({ state }: HostProxy): boolean =>
-  state !== 'current' && state !== 'unreachable' && state !== 'too-old'
+const isLagging = ({ state }: HostProxy): boolean => state !== 'current' && state !== 'unreachable'
 
 const servesExposed = ({ route, issued: [served] }: HttpsName, secret: SecretIdentity): boolean =>
   !route.certificate && served !== undefined && isExposed(served, secret)

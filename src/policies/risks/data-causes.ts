@@ -4,7 +4,6 @@ import { findStandbyPolicy, listSpecs } from '../../scheduler/custody/data-unit.
 import { listCurrentSeries } from '../../scheduler/custody/standby-series.ts'
 import { listStoredCopies } from '../../scheduler/custody/stored-copies.ts'
 import { listLoggedRuns } from '../../scheduler/jobs/scheduled-runs.ts'
-import { findOutdatedHost } from '../../scheduler/legacy/custody/outdated-host.ts'
 import { quorumMargin } from '../../scheduler/liveness.ts'
 import type { ClusterState } from '../../scheduler/state.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
@@ -104,9 +103,8 @@ const findTargetCauses = (unit: StrandedUnit): RiskCause[] => {
   const archOf = (id: string) => after.state.hosts.get(id)?.arch
   const alike = listLiveHosts(after).filter((id) => archOf(id) === archOf(deadHost))
   if (alike.length === 0) return [{ code: 'architecture', subject: archOf(deadHost) }]
-  const [to, outdated] = [findSeries(unit)?.to, findOutdatedHost(after.state)]
-  const causes = findHostCauses(unit, to ? [to] : alike)
-  return outdated ? [...causes, { code: 'old-host', subject: outdated }] : causes
+  const to = findSeries(unit)?.to
+  return findHostCauses(unit, to ? [to] : alike)
 }
 
 /** The volume of a scheduled job is created by its first run. */

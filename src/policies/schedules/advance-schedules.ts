@@ -100,7 +100,7 @@ const findWriter = (
   view: ClusterView,
 ): string | undefined => {
   const { host } = slot?.run && isInProgress(slot.run.state) ? slot.run : placeRun(serviceKey, view)
-  return host ?? rankActingHosts(view, 'schedules')[0]
+  return host ?? rankActingHosts(view)[0]
 }
 
 /** Undefined if this release or its time zone database does not understand the schedule. */

@@ -7,7 +7,7 @@ import type { ObservedReplicas } from './observed-replicas.ts'
 export type ReplicaFailure = {
   version: string
   reason: string
-  /** A `ReasonCode`. Absent if an older node reports it. */
+  /** A `ReasonCode`. Absent in old records. */
   code?: string | undefined
   lines: readonly string[]
 }

@@ -3,7 +3,6 @@
 
 import type { ContainerEndpoint } from '../../network/topology/topology.ts'
 import { isRemovedHost } from '../host-removal.ts'
-import { confirmsDrains } from '../legacy/host-duties.ts'
 import { isDown } from '../liveness.ts'
 import type { HostRecord } from '../state.ts'
 import type { ClusterView } from '../view.ts'
@@ -47,7 +46,6 @@ const listUnconfirmedHosts = (view: ClusterView, drainId: string): string[] =>
 
 /** A host whose node restarts or is upgraded counts: its router serves meanwhile. */
 const canConfirm = (id: string, host: HostRecord, { state, liveness }: ClusterView): boolean =>
-  confirmsDrains(host) &&
   !isDown(liveness.get(id)) &&
   !isRemovedHost(state, id) &&
   !host.engineFault?.isLasting &&

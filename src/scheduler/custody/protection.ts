@@ -5,7 +5,6 @@ import type { Table } from '../../cluster/store/table.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import type { StandbyPolicy } from '../../spec/service/standby.ts'
 import { withCapabilityConstraints } from '../../spec/versions/capabilities.ts'
-import { usesProtectionRecords } from '../legacy/custody/spec-protection.ts'
 import { updateRecord } from '../records/define-record.ts'
 import { protectionCodec } from '../records/kinds.ts'
 import type { ClusterState } from '../state.ts'
@@ -18,7 +17,6 @@ const planProtection = (
   project: string,
   specs: readonly ServiceSpec[],
 ): Map<string, Protection> => {
-  if (!usesProtectionRecords(state)) return new Map()
   const isOwn = (name: string): boolean => findProtection(state, name)?.project === project
   const mounted = specs.flatMap(({ placement }) => placement.volumes)
   const planned = new Map<string, Protection>(

@@ -1,5 +1,4 @@
 // What any host concludes from the health in another host's record.
-import { allHostsHeedHealth } from '../legacy/agreed-rules.ts'
 import type { ClusterState, HostRecord } from '../state.ts'
 import type { HostHealthFacts } from './records.ts'
 
@@ -8,7 +7,7 @@ export const isDegraded = ({ hosts }: ClusterState, hostId: string | undefined):
   hostId !== undefined && hosts.get(hostId)?.engineFault !== undefined
 
 export const isLowOnDisk = (state: ClusterState, hostId: string): boolean =>
-  Boolean(state.hosts.get(hostId)?.diskWarnings?.length) && allHostsHeedHealth(state)
+  Boolean(state.hosts.get(hostId)?.diskWarnings?.length)
 
 /** For its peers a degraded host is syncing, because every version gives such a host nothing. */
 export const toPublishedRecord = (record: HostRecord): HostRecord =>

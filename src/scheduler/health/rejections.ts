@@ -5,7 +5,6 @@ import { replicaService } from '../../lib/replica-key.ts'
 import type { ReplicaFailure } from '../../runtime/replicas/replica-report.ts'
 import { describeHostFault } from '../../spec/task/host-fault.ts'
 import type { Claimant } from '../claim-precedence.ts'
-import { allHostsHeedHealth } from '../legacy/agreed-rules.ts'
 import {
   type Claim,
   type ClusterState,
@@ -28,13 +27,9 @@ export const findHostFailure = (claim: Claim, { spec }: ServiceRecord): HostFail
 }
 
 /** The reason to evict a claim, worded to follow the host's name. */
-export const checkHostFailure = (
-  claim: Claim,
-  service: ServiceRecord,
-  state: ClusterState,
-): string | undefined => {
+export const checkHostFailure = (claim: Claim, service: ServiceRecord): string | undefined => {
   const failure = findHostFailure(claim, service)
-  if (!failure || !allHostsHeedHealth(state)) return undefined
+  if (!failure) return undefined
   return `${REJECTED}${describeHostFault(failure.hostFault)}`
 }
 
@@ -49,7 +44,7 @@ export const checkRejection = (
   state: ClusterState,
 ): string | undefined => {
   const rejection = state.hosts.get(hostId)?.rejections?.[serviceKey]
-  const holds = rejection && isCurrent(rejection, service) && allHostsHeedHealth(state)
+  const holds = rejection && isCurrent(rejection, service)
   return holds ? `${REJECTED}${rejection.reason}` : undefined
 }
 

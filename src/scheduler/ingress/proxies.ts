@@ -3,7 +3,6 @@ import type { Table } from '../../cluster/store/table.ts'
 import { stableHash } from '../../lib/hash.ts'
 import { PROXY_SERVICE } from '../../spec/ingress/system-project.ts'
 import { clusterPorts } from '../../spec/service/host-ports.ts'
-import { isOlderThan } from '../../spec/versions/is-older-than.ts'
 import { hasAnnouncedLeave } from '../departed-hosts.ts'
 import { checkConstraints } from '../filters.ts'
 import { getRecord } from '../records/define-record.ts'
@@ -16,7 +15,7 @@ export type HostProxy = {
   host: string
   name: string
   /** `outdated`: it serves, but has yet to load the latest routes, certificates or settings. */
-  state: 'current' | 'outdated' | 'starting' | 'failed' | 'unreachable' | 'too-old'
+  state: 'current' | 'outdated' | 'starting' | 'failed' | 'unreachable'
   /** Of the account whose challenges it answers. */
   thumbprint?: string
   problem?: string
@@ -36,7 +35,6 @@ export const listProxies = (
   return staying.map(([id, host]) => {
     const report = getRecord(table, proxyReportCodec, id)
     const judge = (): ProxyVerdict => {
-      if (!canRunProxy(host)) return { state: 'too-old' }
       if (!isWorking(view, id)) return { state: 'unreachable' }
       if (report?.digest === digest && report.problem) return failed(report.problem)
       const obstacle = judgeReplica(id, host, state)
@@ -47,8 +45,6 @@ export const listProxies = (
     return { host: id, name: host.name, ...judge(), ...(thumbprint && { thumbprint }) }
   })
 }
-
-export const canRunProxy = (host: HostRecord): boolean => !isOlderThan(host, '1.9.4')
 
 const failed = (problem: string): ProxyVerdict => ({ state: 'failed', problem })
 

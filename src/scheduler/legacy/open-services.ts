@@ -3,7 +3,7 @@
 import { projectOfKey, splitServiceKey } from '../../lib/replica-key.ts'
 import { mentions } from '../../spec/service/reachable-from.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
-import { isOlderThan } from '../../spec/versions/is-older-than.ts'
+import { lacksCapability } from '../../spec/versions/capabilities.ts'
 import type { ClusterState } from '../state.ts'
 
 export const isOpenToAll = ({ reachable_from, networking }: ServiceSpec): boolean =>
@@ -27,4 +27,4 @@ export const listCallers = (key: string, spec: ServiceSpec, state: ClusterState)
 
 /** An older host would answer 503 for a route whose record has them. */
 export const knowsEarlierGuards = ({ hosts }: ClusterState): boolean =>
-  [...hosts.values()].every((host) => !isOlderThan(host, '1.20.0'))
+  [...hosts.values()].every((host) => !lacksCapability(host, 'reachable-from'))

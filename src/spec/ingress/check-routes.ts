@@ -73,8 +73,7 @@ export const findRoutingObstacle = (
   const { networking } = spec
   if (isJob(spec))
     return 'a job cannot have a route, because it does not keep running; remove ingress'
-  if (!networking)
-    return 'a host is too old for Compose networks, which a route needs; upgrade it first'
+  if (!networking) return 'it has no Compose network, which a route needs; run up for it too'
   const ownerName = networking.namespaces?.network
   if (ownerName !== undefined) {
     const { [ownerName]: owner, ...others } = siblings

@@ -1,4 +1,4 @@
-// Up to 1.1.0, for running hosts and stored data. Such hosts send and store reasons without a code.
+// Up to 1.1.0. Such hosts stored reasons without a code.
 // This file reads their sentences, and does not follow when one of ours is reworded.
 
 /** The first match decides. */
@@ -18,7 +18,3 @@ const SENTENCES = [
 
 export const parseLegacyReason = (reason: string) =>
   SENTENCES.find(([pattern]) => pattern.test(reason))?.[1] ?? 'other'
-
-/** Whether a host is unfit for lack of a capability that its node knows only as a constraint. */
-export const namesCapability = (unfit: string | undefined, capability: string): boolean =>
-  unfit?.includes(capability) ?? false

@@ -3,15 +3,13 @@
 import type { NextStep } from '../../lib/steps.ts'
 import { copyName } from '../../spec/service/volume-copies.ts'
 import type { CopyView, StandbyView } from '../custody-view.ts'
-import { toCopyViews } from '../legacy/standby-copies.ts'
 import type { PlacementView } from '../placement-view.ts'
 import { formatUtc } from '../text/format.ts'
 import { findTakeoverObstacle, nameOfHost, shortVolumeName } from './custody-notes.ts'
 import { isHostReporting } from './replica-diagnosis.ts'
 
 /** The newest comes first. */
-export const listCopies = ({ custody }: PlacementView): readonly CopyView[] =>
-  custody?.copies ?? toCopyViews(custody?.standbys)
+export const listCopies = ({ custody }: PlacementView): readonly CopyView[] => custody?.copies ?? []
 
 export const listCopyNames = ({ id, state, volumes }: CopyView): string[] =>
   volumes.map((name) => copyName(name, state === 'superseded' ? state : 'standby', id))

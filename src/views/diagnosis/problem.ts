@@ -53,7 +53,7 @@ export type ClusterProblem = Fault & {
   symptoms: readonly Fault[]
 }
 
-/** The response of `GET /v1/hosts`. An older node sends no problems. */
+/** The response of `GET /v1/hosts`. */
 export type DiagnosedPlacement = PlacementView & { problems?: readonly ClusterProblem[] }
 
 export type DiagnosisInput = {

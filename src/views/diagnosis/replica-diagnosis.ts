@@ -3,7 +3,6 @@
 
 import type { TaskStatus } from '../../spec/task/status.ts'
 import { taskState, UNKNOWN } from '../../spec/task/task-state.ts'
-import { servedByUnreported } from '../legacy/unreported-predecessor.ts'
 import type { HostView, ReplicaView } from '../placement-view.ts'
 
 export type ReplicaDiagnosis = {
@@ -86,7 +85,6 @@ const reported: DiagnosisRule = ({ host: id, status, ready, run, pending }, find
 const DIAGNOSIS_RULES: readonly DiagnosisRule[] = [
   servedByPredecessor,
   outOfSight,
-  servedByUnreported,
   awaitingUpdate,
   reported,
 ]

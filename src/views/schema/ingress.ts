@@ -54,7 +54,7 @@ const ProxySchema = v.strictObject({
   host: describedString('The id of its host.'),
   name: describedString('The name of its host.'),
   state: described(
-    v.picklist(['current', 'outdated', 'starting', 'failed', 'unreachable', 'too-old']),
+    v.picklist(['current', 'outdated', 'starting', 'failed', 'unreachable']),
     '`current`: it has loaded all routes, certificates and settings.',
   ),
   problem: v.optional(v.string()),

@@ -1,4 +1,4 @@
-// The response of `GET /v1/hosts`. What later versions have added is optional: older nodes omit it.
+// The response of `GET /v1/hosts`.
 
 import * as v from 'valibot'
 import { described, describedString, TimestampSchema } from '../../lib/described-schemas.ts'

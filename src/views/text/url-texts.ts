@@ -52,7 +52,6 @@ const PROXY_PHRASES: Readonly<Record<ProxyView['state'], string>> = {
   starting: 'is starting',
   failed: 'has failed',
   unreachable: 'is in an unknown state, because its host does not report',
-  'too-old': "is missing, because that host's Serfnode is too old",
 }
 
 export const describeProxy = ({ name, state, problem }: ProxyView): string =>

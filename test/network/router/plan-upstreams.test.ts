@@ -42,10 +42,7 @@ test("new servers are asked directly, and Docker's resolver only if it may reach
 test('the router restarts only for a new first server that it cannot reach otherwise', () => {
   assert.equal(plan([A], [STUB, A]), 'restart')
   assert.equal(plan([A], [V6]), 'restart')
-  assert.equal(plan([A], [B], { hasForwarder: false }), 'restart')
   assert.notEqual(plan([A], [A, STUB]), 'restart')
-  assert.notEqual(plan([A], [A, B], { hasForwarder: false }), 'restart')
-  assert.notEqual(plan([A], [], { hasForwarder: false }), 'restart')
 })
 
 test('only addresses count as servers', () => {

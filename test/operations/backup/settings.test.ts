@@ -5,7 +5,6 @@ import { readBackupSettings } from '../../../src/operations/backup/backup-settin
 import { DATABASE_COMMANDS } from '../../../src/operations/backup/databases/commands.ts'
 import { explainResticOutput } from '../../../src/operations/backup/worker/restic.ts'
 import { assertSameProject } from '../../../src/operations/project/same-project.ts'
-import { refuseNewerServiceKeys } from '../../../src/operations/up/guards/newer-keys.ts'
 import { findOrphans } from '../../../src/operations/up/orphans.ts'
 import { parseBackupSettings } from '../../../src/spec/service/backup.ts'
 import { IMAGE, loadProject } from '../../spec/compose/load-project.ts'
@@ -125,22 +124,6 @@ describe('the job of a backup', () => {
       [[], false, false, '30 3 * * *'],
     )
     assert.doesNotMatch(JSON.stringify({ ...spec, files: [] }), /"secret"|example\.com/)
-  })
-
-  test('is refused while an older host is a member', () => {
-    const cluster = {
-      hosts: [{ id: 'h1', name: 'h1', version: '1.15.0', state: 'up', labels: {} }],
-      replicas: [],
-    } as never
-    const [verdict] = refuseNewerServiceKeys({
-      project: { name: 'shop' },
-      specs: { 'serfnode-backup': spec },
-      cluster,
-    })
-    assert.match(
-      verdict?.type === 'refusal' ? verdict.error.message : '',
-      /uses x-serfnode.backup, but the Serfnode on h1 is too old/,
-    )
   })
 
   test("quotes restic's cause without a secret", () => {

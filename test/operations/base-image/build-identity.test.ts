@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { describe, test } from 'node:test'
 import {
-  isNewerVersion,
   readBuildIdentity,
   supersedesBuild,
 } from '../../../src/operations/base-image/build-identity.ts'
+import { isNewerVersion } from '../../../src/spec/versions/version-floor.ts'
 
 const INPUTS = [
   'LICENSE',

@@ -31,15 +31,6 @@ describe('a new host', () => {
     assert.equal(admit(all), 'unconnected')
   })
 
-  test('needs no tunnel to hosts from before 1.1.0, but to those of 1.1.0', () => {
-    const { all, host, silence } = healthyCluster(2)
-    silence('h2', 'h1')
-    host('h1').engine.value!.version = '1.0.0'
-    assert.equal(admit(all), 'alone')
-    host('h1').engine.value!.version = '1.1.0'
-    assert.equal(admit(all), 'unconnected')
-  })
-
   test("may see no other host only if it is the command's own", () => {
     const { all } = healthyCluster(1)
     assert.equal(admit(all, 'h1', true), 'alone')

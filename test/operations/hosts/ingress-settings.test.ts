@@ -61,15 +61,3 @@ test('host set warns of a service or a name that does not exist', () => {
   assert.match(checkNames({ trusted_proxies: 'shop/tunel' }).join(), /no service shop\/tunel runs/)
   assert.match(checkNames({ default_certificate: 'plain.test' }).join(), /no route with HTTPS/)
 })
-
-test('host set refuses names while a host is too old for them, and still takes addresses', () => {
-  for (const changes of [
-    { trusted_proxies: '10.0.0.5,shop/tunnel' },
-    { default_certificate: 'www.a.test' },
-  ])
-    assert.throws(() => checkNames(changes, '1.9.4'), /on h2 is too old/)
-  assert.deepEqual(
-    checkNames({ trusted_proxies: '10.0.0.5', default_certificate: '' }, '1.9.4'),
-    [],
-  )
-})

@@ -16,7 +16,6 @@ import { findLostHost } from '../../../src/operations/hosts/lost/find-lost-host.
 import { findWorsening, planRemoval } from '../../../src/operations/hosts/lost/plan-removal.ts'
 import { UPGRADE_LABEL } from '../../../src/spec/versions/upgrade-grace.ts'
 import type { PlacementView } from '../../../src/views/placement-view.ts'
-import { olderHost } from '../../cli/stocked-cluster.ts'
 import {
   GONE,
   hinting,
@@ -78,14 +77,6 @@ describe('the plan of host rm', () => {
       assert.deepEqual(effectsOf({ volumes }, { copies: [transfer(changes)] }), [
         'wait shop/db data',
       ])
-  })
-
-  test('lets a service wait for its copy only if all remaining hosts can', () => {
-    const typeWith = (...hosts: object[]) =>
-      planOf(afterLoss({ hosts }, { copies: [transfer()] }), false).effects[0]?.type
-    const [h1, h2] = hostsWith(GONE, {})
-    assert.equal(typeWith(olderHost('h1', '1.1.0', GONE), h2!), 'wait')
-    assert.equal(typeWith(h1!, olderHost('h2', '1.1.0')), 'empty')
   })
 
   test('names the owner of a copy whose project is down', () => {

@@ -87,15 +87,6 @@ describe('host rm', () => {
     }
   })
 
-  test('warns that a host rejoins only if a remaining one is too old', async (t) => {
-    const { succeed, view } = await openLoss(t)
-    const lost = olderHost('h3', '1.0.0', LEFT)
-    Object.assign(view, { hosts: [...hostsWith({}, {}), lost], volumes: [], custody: undefined })
-    assert.match(await succeed('host rm h3 --yes'), /its data\nremoved host h3\n$/)
-    view['hosts'] = [currentHost('h1'), olderHost('h2', '1.0.0'), lost]
-    assert.match(await succeed('host rm h3 --yes'), /rejoins .* an older Serfnode runs on h2\n/)
-  })
-
   test('defers a promotion only if the removal makes the majority that it lacks', async (t) => {
     const { routes, view, context } = await openLoss(t)
     const local = await requireHost(context())
@@ -111,7 +102,6 @@ describe('host rm', () => {
     assert.equal(await check(majority, h2), 'refused')
     assert.equal(await check('unfit-host', currentHost('h2', LEFT)), 'refused')
     assert.equal(await check(majority, currentHost('h2', LEFT)), 'promote')
-    assert.equal(await check(half, olderHost('h2', '1.1.0')), 'refused')
     await assert.rejects(checkRemoval(local, currentHost('h9') as never, true), /has removed h9/)
   })
 })

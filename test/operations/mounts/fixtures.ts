@@ -19,7 +19,6 @@ type Situation = {
   notesOnH1?: FolderNote[]
   notesOnH2?: FolderNote[]
   deployed?: Partial<DeployedMount>[]
-  canCopy?: boolean
 }
 
 /** The project is in /shop, and h1 takes the command. */
@@ -30,7 +29,6 @@ export const facts = ({
   notesOnH1 = [],
   notesOnH2 = [],
   deployed = [],
-  canCopy = true,
 }: Situation): PathFacts => {
   const hosts = new Map([['h1', { scans: new Map(Object.entries(h1)), notes: notesOnH1 }]])
   if (h2 !== 'dead') hosts.set('h2', { scans: new Map(Object.entries(h2)), notes: notesOnH2 })
@@ -39,7 +37,6 @@ export const facts = ({
     directory: '/shop',
     self: 'h1',
     isOnHost: !laptop,
-    canCopy,
     names: new Map(['h1', 'h2'].map((id) => [id, id])),
     hosts,
     local: new Map(Object.entries(laptop ?? h1)),

@@ -155,7 +155,7 @@ export const openFolderCluster = async (t: TestContext, { isOnHost = false } = {
       context: { err, signal: state.stop.signal, engine: {} },
     } as unknown as MountDeps
     const mounts = await observeMounts(project, Object.fromEntries(drafts), options, deps)
-    await confirmVerdicts(judgeMounts({ project, cluster: deps.cluster, mounts }), deps)
+    await confirmVerdicts(judgeMounts({ project, mounts }), deps)
     const plans = isDryRun ? mounts.plans : await sendMounts(project, mounts, deps)
     const specs: Record<string, ServiceSpec> = {}
     for (const [name] of drafts) {

@@ -90,16 +90,6 @@ describe('the mounts of a service', () => {
   })
 })
 
-describe('a host that is too old for copies', () => {
-  test('refuses a project file from a laptop, but no data folder', async (t) => {
-    const { up, put, cluster } = await openFolderCluster(t)
-    cluster.hosts[1]!.capabilities = []
-    put('static/page')
-    await assert.rejects(up(['./static:/www:ro', './data:/data'], DRY), /h2/)
-    assert.equal((await up(['./static:/www'], DRY)).spec.paths?.[0]?.lacking, undefined)
-  })
-})
-
 describe('messages', () => {
   test('about one path are printed once, and those about two paths both', async (t) => {
     const { up } = await openFolderCluster(t)

@@ -117,15 +117,14 @@ describe('a project file', () => {
     ])
   })
 
-  test('stays a mount of its host if it is too large, has a socket, or a host is too old', () => {
-    for (const [scan, canCopy, reason] of [
-      [{ isTooLarge: true }, true, /more than 500 MB or 100,000 files/],
-      [{ hasSpecialFile: true }, true, /socket/],
-      [{}, false, /all hosts run/],
+  test('stays a mount of its host if it is too large, or has a socket', () => {
+    for (const [scan, reason] of [
+      [{ isTooLarge: true }, /more than 500 MB or 100,000 files/],
+      [{ hasSpecialFile: true }, /socket/],
     ] as const) {
-      const planned = plan({ h1: { '/shop/x': { ...filled(), ...scan } }, canCopy })
+      const planned = plan({ h1: { '/shop/x': { ...filled(), ...scan } } })
       assert.deepEqual(summarize(planned), [['h1'], undefined])
-      assert.deepEqual(planned.result.lacking, canCopy ? ['h2'] : undefined)
+      assert.deepEqual(planned.result.lacking, ['h2'])
       assert.match(planned.warning!, reason)
     }
   })

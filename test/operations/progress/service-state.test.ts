@@ -42,10 +42,3 @@ test('a replica that is unhealthy shows the output of its check', () => {
     ['starting', 'fails its health check: error: 404'],
   )
 })
-
-test('with an older node, an update counts the ready replicas', () => {
-  assert.equal(
-    describeServiceState(updating([undefined, undefined, undefined])),
-    'updating, 3 of 3 replicas ready',
-  )
-})

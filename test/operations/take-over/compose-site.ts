@@ -11,7 +11,6 @@ import { takeOverProject } from '../../../src/operations/take-over/take-over-pro
 import type { Specs } from '../../../src/operations/up/adjust-specs.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
 import { findLeftoverVolumes } from '../../../src/runtime/volumes/leftover-volumes.ts'
-import type { PlacementView } from '../../../src/views/placement-view.ts'
 import { createStockedHost, hostView, serviceView } from '../../cli/stocked-host.ts'
 import { PROJECT_LABEL } from '../../runtime/stocked-engine.ts'
 import { capabilitiesOf } from '../../support/host-versions.ts'
@@ -172,7 +171,6 @@ export const createComposeSite = async (t: TestContext) => {
         project: 'shop',
         specs,
         host: createHostClient(watched, node, signal),
-        cluster: placement as PlacementView,
       },
       deploy,
       { ...host.context(), docker: connect, signal, err: { ...screen, hidesProgress } },

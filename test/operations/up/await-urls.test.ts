@@ -22,7 +22,6 @@ const unissued = (changes: Partial<CertificateView['failure']> = {}) =>
 const follow = async (
   answers: (IngressView | undefined)[],
   limits: Partial<typeof URL_LIMITS> = {},
-  before?: IngressView,
 ) => {
   let text = ''
   const err = createScreen({ write: (chunk: string) => (text += chunk) } as never, {})
@@ -36,7 +35,6 @@ const follow = async (
       project: 'shop',
       services: ['web'],
       limits: { ...URL_LIMITS, intervalMs: 1, ...limits },
-      before,
     },
     { err, engine: {}, signal: new AbortController().signal },
   )
@@ -83,32 +81,28 @@ describe('up', () => {
     await assert.rejects(follow([taken]), /blog\/web had it first/)
   })
 
-  test('only warns of a failed order, and of hosts that are away or too old', async () => {
-    const { text } = await follow([ingressView(['current', 'unreachable', 'too-old'], [UNISSUED])])
+  test('only warns of a failed order, and of hosts that are away', async () => {
+    const { text } = await follow([ingressView(['current', 'unreachable'], [UNISSUED])])
     assert.match(
       text,
-      /h2 is in an unknown state.*h3 is missing.*192\.0\.2\.9; next attempt at 2027-01-15T08:20:00Z/s,
+      /h2 is in an unknown state.*192\.0\.2\.9; next attempt at 2027-01-15T08:20:00Z/s,
     )
   })
 
   test('waits for a repeated order, and shows only its result', async () => {
-    const [before, running] = [unissued(), unissued({ retry: 'running' })]
-    const issued = await follow([running, running, ingressView(['current'])], {}, before)
+    const running = unissued({ retry: 'running' })
+    const issued = await follow([running, running, ingressView(['current'])])
     assert.doesNotMatch(issued.text, /warning/)
-    const again = await follow([running, unissued({ count: 3, reason: 'new' })], {}, before)
+    const again = await follow([running, unissued({ count: 3, reason: 'new' })])
     assert.match(again.text, /the order has failed: new;/)
-    const slow = await follow([running, running], { certificatesMs: 0 }, before)
+    const slow = await follow([running, running], { certificatesMs: 0 })
     assert.match(slow.text, /no certificate yet; a new order is under way; see: serfnode ingress\n/)
   })
 
-  test('says when the next order is, if a limit or an older node makes none now', async () => {
-    for (const { text } of [
-      await follow([unissued({ retry: 'waiting' })]),
-      await follow([unissued()], {}, unissued()),
-    ]) {
-      assert.match(text, /no new order before 2027-01-15T08:20:00Z/)
-      assert.doesNotMatch(text, /192\.0\.2\.9/)
-    }
+  test('says when the next order is, if a limit makes none now', async () => {
+    const { text } = await follow([unissued({ retry: 'waiting' })])
+    assert.match(text, /no new order before 2027-01-15T08:20:00Z/)
+    assert.doesNotMatch(text, /192\.0\.2\.9/)
   })
 
   test('stops waiting for a slow authority, and says so', async () => {

@@ -1,14 +1,12 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import type { HostClient } from '../../../src/connect/api/host-client.ts'
 import {
   checkNetworks,
   chooseConverter,
-  observeNetworks,
+  readLocalNetworks,
 } from '../../../src/operations/up/guards/choose-networks.ts'
-import { refuseNewerServiceKeys } from '../../../src/operations/up/guards/newer-keys.ts'
 import { withCapabilityConstraints } from '../../../src/spec/versions/capabilities.ts'
-import type { HostView, PlacementView, ReplicaView } from '../../../src/views/placement-view.ts'
+import type { HostView, PlacementView } from '../../../src/views/placement-view.ts'
 import { IMAGE, loadProject } from '../../spec/compose/load-project.ts'
 import { capabilitiesOf } from '../../support/host-versions.ts'
 import { firstRefusal, listWarnings } from './verdicts.ts'
@@ -25,81 +23,25 @@ const hostView = (name: string, more: Partial<HostView> = {}): HostView => ({
   ...{ replicas: 0, fetching: [], warnings: [], ...more },
 })
 
-const replica = (more: Partial<ReplicaView>): ReplicaView => ({
-  ...{ project: 'shop', service: 'web', number: 1, ready: true, moving: false, unfit: {}, ...more },
-})
-
-const OLD = hostView('h2', { capabilities: [] })
-
 /** What `up` makes of the service `web` on an engine with the networks `local`. */
-const choose = async (
-  keys: string,
-  state: Partial<PlacementView>,
-  services: object[] = [],
-  local: object[] = [],
-) => {
+const choose = async (keys: string, state: Partial<PlacementView>, local: object[] = []) => {
   const project = await loadProject(
     `services:\n  web: {image: app, ${keys}}\n  db: {image: db}\nnetworks: {edge: {external: true}}`,
   )
   const cluster = { self: 'h1', hosts: [hostView('h1')], replicas: [], notices: [], ...state }
-  const host = {
-    docker: { listNetworks: async () => local },
-    services: async () => services,
-  } as unknown as HostClient
+  const docker = { listNetworks: async () => local } as never
   const up = {
     narrowed: project,
     cluster,
-    networks: await observeNetworks(project, { host, cluster }),
+    networks: await readLocalNetworks(docker, project),
   }
   const verdicts = checkNetworks(up)
   if (firstRefusal(verdicts)) throw new Error(firstRefusal(verdicts))
   const web = withCapabilityConstraints(
     chooseConverter(up)(project, 'web', { image: IMAGE, files: [] }),
   )
-  assert.deepEqual(refuseNewerServiceKeys({ project, specs: { web }, cluster }), [])
   return { web, warnings: listWarnings(verdicts).join('\n') }
 }
-
-describe('up in a cluster with an old host', () => {
-  const hosts = [hostView('h1'), OLD]
-
-  test('builds legacy specs, and says what does not hold and what to do', async () => {
-    const { web, warnings } = await choose('', { hosts })
-    assert.deepEqual([web.networking, web.placement.constraints], [undefined, []])
-    assert.match(warnings, /on h2 is too old.* not isolated.* serfnode upgrade h2/)
-  })
-
-  for (const keys of [
-    'dns: [9.9.9.9]',
-    'pid: "service:db"',
-    'external_links: [other]',
-    'networks: {default: {aliases: [_a]}}',
-    'ports: ["53:53/udp"], scale: 2',
-  ]) {
-    test(`refuses ${keys}`, () =>
-      assert.rejects(choose(keys, { hosts }), /compose.yaml:2:\d+: .* cannot run while .* h2/))
-  }
-
-  test('keeps the networks of a project that has them', async () => {
-    const deployed = [{ project: 'shop', networks: ['shop_default'] }]
-    const { web, warnings } = await choose('', { hosts }, deployed)
-    assert.ok(web.networking)
-    assert.match(warnings, /no service of shop can run there/)
-  })
-
-  test('does not let the old node itself change such a project', async () => {
-    const unfit = { h2: 'does not meet engine.labels.io.serfnode.capability.networks == true' }
-    const state = { self: 'h2', hosts, replicas: [replica({ unfit })] }
-    await assert.rejects(choose('', state), /shop has its own networks/)
-  })
-
-  test('disregards it once it is gone, unless it has a replica of the project', async () => {
-    const gone = { hosts: [hostView('h1'), { ...OLD, state: 'gone' as const }] }
-    assert.ok((await choose('', gone)).web.networking)
-    const { web } = await choose('', { ...gone, replicas: [replica({ host: 'h2' })] })
-    assert.equal(web.networking, undefined)
-  })
-})
 
 describe('up', () => {
   test('lets an external network span the hosts if the cluster has it', async () => {
@@ -111,7 +53,7 @@ describe('up', () => {
   })
 
   const onLocalEdge = async (keys: string, edge: object) =>
-    (await choose(keys, {}, [], [{ Name: 'edge', Labels: {}, Internal: false, ...edge }])).web
+    (await choose(keys, {}, [{ Name: 'edge', Labels: {}, Internal: false, ...edge }])).web
 
   test('knows that an external network of the engine is internal', async () => {
     const web = await onLocalEdge('networks: [edge]', { Internal: true })

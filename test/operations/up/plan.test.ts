@@ -91,12 +91,6 @@ describe('the plan of up', () => {
     assert.match(await withVolume(''), /will remove the protection of volume shop_data/)
   })
 
-  test('says what an older node cannot tell', async (t) => {
-    const { up, route } = await openShop(t)
-    route('preview', () => ({ services: [], volumes: [] }))
-    assert.match(await up('user: $UNSET', '', 'up --dry-run'), /too old to compare alerts/)
-  })
-
   test('takes the place of another request, so an up without changes still makes four', async (t) => {
     const { up, requests, placement } = await openShop(t)
     await up()

@@ -98,12 +98,12 @@ describe('up refuses, and stores nothing,', () => {
 
   test('a key of a service that a host is too old for', async (t) => {
     const shop = await openShop(t)
-    addHost(shop, { capabilities: capabilitiesOf('1.0.0') })
+    addHost(shop, { capabilities: capabilitiesOf('1.18.0') })
     shop.write(
       'compose.yaml',
-      'name: shop\nservices: { web: { image: app, post_start: [{ command: a }] } }',
+      'name: shop\nservices: { web: { image: app, x-serfnode: { reachable_from: [nodes] } } }',
     )
-    await refuses(shop, 'up', /web uses pre_start, post_start or pre_stop, but .* on h2 is too old/)
+    await refuses(shop, 'up', /web uses x-serfnode.reachable_from, but .* on h2 is too old/)
   })
 
   test('to renew the volumes on a host that is away', async (t) => {

@@ -7,9 +7,8 @@ import { observeStaleVolumes } from '../../../src/operations/up/guards/stale-vol
 import { openVolumeCluster } from '../../../src/operations/volumes/host-access.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
 import { serfnode } from '../../cli/harness.ts'
-import { createStockedCluster, currentHost } from '../../cli/stocked-cluster.ts'
+import { createStockedCluster } from '../../cli/stocked-cluster.ts'
 import { withData } from '../../policies/custody/simulated-custody.ts'
-import { capabilitiesOf } from '../../support/host-versions.ts'
 
 const composeFile = (mounts: string, rest = '') =>
   `name: shop\nservices: {db: {image: app, env_file: absent.env, volumes: [${mounts}]}}\n${rest}`
@@ -78,19 +77,13 @@ describe('volume convert', () => {
     assert.match(await succeed('volume convert ./data --yes'), /data:\/data:nocopy/)
   })
 
-  test('copies nothing that is no folder, and nothing while a host is too old', async (t) => {
-    const { refuses, folder, posts, view } = await openShop(t)
+  test('copies nothing that is no folder', async (t) => {
+    const { refuses, folder, posts } = await openShop(t)
     const kinds = { file: /is a file/, special: /is a socket/, linked: /symbolic link/ }
     for (const [kind, reason] of Object.entries(kinds)) {
       folder.kind = kind
       await refuses('volume convert ./data --yes', reason)
     }
-    folder.kind = 'folder'
-    view['hosts'] = [
-      currentHost('h1'),
-      currentHost('h2', { capabilities: capabilitiesOf('1.1.0') }),
-    ]
-    await refuses('volume convert ./data --yes', /the Serfnode on h2 is too old to convert/)
     assert.ok(!posts.includes(COPY))
   })
 

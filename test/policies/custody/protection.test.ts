@@ -5,7 +5,6 @@ import { findStandbyPolicy } from '../../../src/scheduler/custody/data-unit.ts'
 import { deleteServices } from '../../../src/scheduler/desired-state.ts'
 import type { ServiceSpec } from '../../../src/spec/service/service-spec.ts'
 import { toCustodyView } from '../../../src/views/custody-view.ts'
-import { engineLabelsOf, type HostVersion } from '../../support/host-versions.ts'
 import { blockOf } from './promoting.ts'
 import {
   type CustodySimulation,
@@ -31,38 +30,21 @@ const up = async (
   await sim.run(5_000)
 }
 
-const makeOlder = async (sim: CustodySimulation, id: string, version: HostVersion = '1.1.0') => {
-  Object.assign(sim.host(id), { engineLabels: engineLabelsOf(version), wakeAt: 0 })
-  await sim.run(2_000)
-}
-
 describe('the protection of a volume', () => {
   for (const [change, before, after] of [
     ['added', plain, failing],
     ['removed', failing, plain],
   ] as const)
     for (const cause of ['a user', 'a failure'])
-      for (const hosts of ['current', 'older'])
-        test(`stays ${change} after a rollback by ${cause}, beside ${hosts} hosts`, async () => {
-          const sim = await simulateCustody({ db: before })
-          if (hosts === 'older') await makeOlder(sim, 'h3')
-          await up(sim, { db: updated(after, cause === 'a failure' ? 'bad' : undefined) })
-          if (cause === 'a user') rollBack(sim)
-          await sim.run(5_000)
-          assert.equal(sim.host('h1').containers.get('shop/db/1')?.spec.version, before.version)
-          assert.deepEqual(policyOf(sim), after.standby)
-          assert.equal(sim.record('h1').standbys.length, after.standby ? 1 : 0)
-        })
-
-  test('is in every version to which an older host may roll back', async () => {
-    const sim = await simulateCustody({ db: failing })
-    const stored = () => sim.host('h1').view!.state.services.get('shop/db')!
-    sim.up('h1', { db: updated(copied) })
-    assert.deepEqual(stored().rollbackTarget?.standby, copied.standby)
-    await sim.run(5_000)
-    await up(sim, { db: updated(failing) })
-    assert.deepEqual(stored().lastStable?.spec.standby, failing.standby)
-  })
+      test(`stays ${change} after a rollback by ${cause}`, async () => {
+        const sim = await simulateCustody({ db: before })
+        await up(sim, { db: updated(after, cause === 'a failure' ? 'bad' : undefined) })
+        if (cause === 'a user') rollBack(sim)
+        await sim.run(5_000)
+        assert.equal(sim.host('h1').containers.get('shop/db/1')?.spec.version, before.version)
+        assert.deepEqual(policyOf(sim), after.standby)
+        assert.equal(sim.record('h1').standbys.length, after.standby ? 1 : 0)
+      })
 
   test('is that of the last up, whatever a service under its old name asked for', async () => {
     const sim = await simulateCustody({ db: failing })
@@ -152,34 +134,6 @@ describe('the protection of a volume', () => {
   })
 })
 
-describe('while a cluster of 1.5.0 is being upgraded', () => {
-  test('a volume keeps a protection that no deployed service names', async () => {
-    const sim = await simulateCustody({ db: copied })
-    await takeDown(sim)
-    await up(sim, { reader: plain }, 'reports')
-    await makeOlder(sim, 'h3', '1.5.0')
-    await makeOlder(sim, 'h3', 'current')
-    assert.deepEqual(policyOf(sim), copied.standby)
-  })
-
-  test('no copy takes over from a host that has not heard of failover', async () => {
-    const sim = await simulateCustody({ db: copied })
-    await makeOlder(sim, 'h1', '1.5.0')
-    sim.inject('partition', 'h1')
-    sim.up('h2', { db: failing })
-    await sim.run(FAILOVER.after + 20_000)
-    assert.deepEqual(sim.having(), ['h1'])
-  })
-
-  test('the copy of a lost host still takes over', async () => {
-    const sim = await simulateCustody({ db: failing })
-    await makeOlder(sim, 'h1', '1.5.0')
-    await makeOlder(sim, 'h3', '1.5.0')
-    sim.host('h1').kill()
-    await sim.servesOn('h2', 150_000)
-  })
-})
-
 describe('in a partition', () => {
   for (const [key, db] of [
     ['failover', copied],
@@ -192,7 +146,6 @@ describe('in a partition', () => {
       test(`a service stays stopped if ${key} is removed ${when}`, async () => {
         const sim = await simulateCustody({ db: failing })
         const heal = sim.inject('partition', 'h1')
-        await sim.run(delayMs)
         await up(sim, { db })
         await sim.until(() => sim.where('db').includes('h2'), 150_000)
         assert.match(blockOf(sim, 'h1'), /may take over.*volume accept data/)
@@ -200,19 +153,14 @@ describe('in a partition', () => {
         assert.equal(await sim.settle(), 'h2')
       })
 
-  for (const [age, delayMs] of [
-    ['a current', 0],
-    ['an older', 40_000],
-  ] as const)
-    test(`a service goes on once ${age} host of its copy has heard that failover is removed`, async () => {
-      const sim = await simulateCustody({ db: failing })
-      if (age === 'an older') await makeOlder(sim, 'h2')
-      await up(sim, { db: copied })
-      await sim.run(delayMs)
-      sim.inject('partition', 'h1')
-      await sim.run(FAILOVER.after + 20_000)
-      assert.deepEqual([sim.where('db'), sim.starts.length], [['h1'], 1])
-    })
+  test('a service goes on once the host of its copy has heard that failover is removed', async () => {
+    const sim = await simulateCustody({ db: failing })
+    await up(sim, { db: copied })
+    await sim.run(delayMs)
+    sim.inject('partition', 'h1')
+    await sim.run(FAILOVER.after + 20_000)
+    assert.deepEqual([sim.where('db'), sim.starts.length], [['h1'], 1])
+  })
 
   test('the majority does not act on a failover that the other side has not heard of', async () => {
     const sim = await simulateCustody({ db: copied })

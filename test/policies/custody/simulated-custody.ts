@@ -15,7 +15,6 @@ import type { ClusterView } from '../../../src/scheduler/view.ts'
 import { DEFAULT_PLACEMENT, type ServiceSpec } from '../../../src/spec/service/service-spec.ts'
 import { DEFAULT_CONSISTENCY, type StandbyPolicy } from '../../../src/spec/service/standby.ts'
 import { copyName, parseCopyName, toTransferId } from '../../../src/spec/service/volume-copies.ts'
-import { capabilityLabels } from '../../../src/spec/versions/capabilities.ts'
 import { spec } from '../../runtime/replicas/fixtures.ts'
 import type { SimulatedHost } from '../../scheduler/simulated-host.ts'
 import { createSimulation, type Simulation, TICK_MS } from '../../scheduler/simulation.ts'
@@ -76,7 +75,6 @@ const createAgents = (sim: Simulation, diskOf: (id: string) => SimulatedDisk) =>
   })
   const custodianOf = (host: SimulatedHost) => agentOf(host.table, host)
   for (const host of sim.hosts) {
-    host.engineLabels = capabilityLabels()
     host.applyPolicies = (view) => custodianOf(host).update(view)
     host.wakeAt = 0
   }

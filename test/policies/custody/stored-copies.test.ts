@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { chooseCopy } from '../../../src/operations/volumes/choose-copy.ts'
 import type { ServiceSpec } from '../../../src/spec/service/service-spec.ts'
 import { IMAGE_WITH_VOLUME } from '../../scheduler/simulated-mounts.ts'
 import { detailOf, findVolume, lose, placementOf, printing, promoteDb } from './promoting.ts'
@@ -134,11 +133,4 @@ test('a namesake that a move has set aside has no age, and half a standby copy i
       ['h2', 'superseded', false],
     ],
   )
-})
-
-test('promote finds the current standby copy in the answer of an older node', async () => {
-  const { custody, ...placement } = placementOf(await simulateCustody({ db: withStandby() }))
-  const { copies, ...older } = custody!
-  const { id, to, taken } = chooseCopy({ ...placement, custody: older }, 'shop/db', {})
-  assert.deepEqual([id, to, taken], [copies?.[0]?.id, 'h2', copies?.[0]?.taken])
 })

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { toProblem } from '../../../src/api/server/problem.ts'
-import { withQuorumCode } from '../../../src/connect/legacy/reason-codes.ts'
 import { updateHostSpec } from '../../../src/scheduler/host-spec.ts'
 import type { ServiceSpec } from '../../../src/spec/service/service-spec.ts'
 import { detailOf, lose, placementOf, printing, promoteDb } from './promoting.ts'
@@ -113,9 +112,6 @@ describe('a standby copy whose host', () => {
       await assertRefused(sim, reason)
       const problem = toProblem(await promoteDb(sim).catch((error: unknown) => error))
       assert.deepEqual([problem.code, problem.reason_code], ['conflict', code])
-      // The command of 1.9.4 reads the sentence instead.
-      const { reason_code: _, ...sentence } = problem
-      assert.equal(withQuorumCode(sentence).reason_code, code)
       for (const id of ['h1', 'h3']) {
         sim.removeHost(id, 'h2')
         await sim.run(5_000)

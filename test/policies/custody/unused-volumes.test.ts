@@ -4,7 +4,6 @@ import { deleteServices } from '../../../src/scheduler/desired-state.ts'
 import { forgetVolumes } from '../../../src/scheduler/volumes/volume-edits.ts'
 import type { ServiceSpec } from '../../../src/spec/service/service-spec.ts'
 import { IMAGE_WITH_VOLUME } from '../../scheduler/simulated-mounts.ts'
-import { engineLabelsOf } from '../../support/host-versions.ts'
 import { drain, pinnedTo } from '../simulated-policies.ts'
 import {
   type CustodySimulation,
@@ -126,13 +125,12 @@ describe('the volumes of a project that is down', () => {
     )
   })
 
-  test('go to no host that is drained, or too old to find them again', async () => {
+  test('go to no host that is drained', async () => {
     const sim = await afterDown()
     drain(sim, 'h2')
-    sim.host('h3').engineLabels = engineLabelsOf('1.1.0')
-    sim.host('h3').wakeAt = 0
+    drain(sim, 'h3')
     await sim.run(2_000)
-    assert.throws(() => sim.move('h1'), /h2 is drained, h3 has a Serfnode that is too old/)
+    assert.throws(() => sim.move('h1'), /h2 is drained, h3 is drained/)
   })
 })
 

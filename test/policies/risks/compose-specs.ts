@@ -38,7 +38,6 @@ export const toSpecs = (project: LoadedProject, scan: (source: string) => PathSc
     directory: project.source.directory,
     self: 'h1',
     isOnHost: true,
-    canCopy: true,
     names: new Map(),
     hosts: new Map([['h1', { scans, notes: [] }]]),
     local: scans,

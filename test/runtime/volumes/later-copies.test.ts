@@ -135,16 +135,12 @@ describe('a later standby copy', () => {
     assert.deepEqual(await copy(), ['h1'])
   })
 
-  for (const [version, commit] of [
-    ['1.1.0', RELEASES.networks],
-    ['1.9.4', RELEASES.routes],
-  ])
-    test(`goes to a host of ${version} in the same way`, async (t) => {
-      const { h1, copy } = await open(t, WITH_BIG, commit)
-      await copy()
-      await h1.sh(REWRITE)
-      assert.deepEqual(await copy(), [])
-    })
+  test('goes to a host of the last release in the same way', async (t) => {
+    const { h1, copy } = await open(t, WITH_BIG, RELEASES.members)
+    await copy()
+    await h1.sh(REWRITE)
+    assert.deepEqual(await copy(), [])
+  })
 })
 
 describe('a standby copy reads everything on both hosts', () => {

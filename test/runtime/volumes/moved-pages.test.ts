@@ -4,15 +4,14 @@ import assert from 'node:assert/strict'
 import { describe, type TestContext, test } from 'node:test'
 import { openVolumeMove } from '../../../src/runtime/volumes/copies/move-volumes.ts'
 import { copyName } from '../../../src/spec/service/volume-copies.ts'
-import { RELEASES } from '../../support/released.ts'
 import { ID, openFolderEngines } from './folder-engine.ts'
 
 const LARGE = `mkdir a; head -c 40000000 /dev/urandom >$'a/big\\xff'; chmod 4750 a/big*; touch -d @5.123456789 a/big*`
 const SCATTER = `for at in 0 511 512 513 3000; do echo new | dd of="$(echo a/big*)" bs=8k seek=$at conv=notrunc; done`
 
 /** Makes the first pass, which seems to take `firstPassMs`. */
-const open = async (t: TestContext, { script = LARGE, firstPassMs = 1_000, commit = '' } = {}) => {
-  const { h1, h2 } = await openFolderEngines(t, commit)
+const open = async (t: TestContext, { script = LARGE, firstPassMs = 1_000 } = {}) => {
+  const { h1, h2 } = await openFolderEngines(t)
   await h1.sh(script)
   let now = 0
   t.mock.method(performance, 'now', () => now)
@@ -79,8 +78,6 @@ describe('the last pass leaves a large file to rsync', () => {
   const cases = {
     'over a slow link': { firstPassMs: 4_000 },
     'if it had a second name, which must not change': { script: `${LARGE}; ln a/big* other` },
-    'on a host of 1.1.0': { commit: RELEASES.networks },
-    'on a host of 1.9.4': { commit: RELEASES.routes },
   }
   for (const [title, options] of Object.entries(cases))
     test(title, async (t) => {

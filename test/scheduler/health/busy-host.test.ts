@@ -3,7 +3,6 @@ import { describe, test } from 'node:test'
 import { diagnoseCluster } from '../../../src/views/diagnosis/cluster-diagnosis.ts'
 import { toPlacementView } from '../../../src/views/placement-view.ts'
 import { spec } from '../../runtime/replicas/fixtures.ts'
-import { engineLabelsOf } from '../../support/host-versions.ts'
 import type { Simulation } from '../simulation.ts'
 import { crash, createCluster, deploy, hostOf, hostViewOn } from './fixtures.ts'
 import { SILENT_AFTER_MS } from './simulated-engine.ts'
@@ -48,14 +47,12 @@ describe('an overloaded host', () => {
 
 describe('a host that lacks the image', () => {
   /** Where the replica of a lost host goes, if these of the other two are fetching that image. */
-  const failOver = (lacking: number[], { image = 'app', hasOlderHost = false } = {}) => {
+  const failOver = (lacking: number[], { image = 'app' } = {}) => {
     const sim = deploy({ web: spec() })
     const lost = hostOf(sim, 'web/1')
     const others = sim.hosts.filter((host) => host !== lost)
     for (const index of lacking)
       Object.assign(others[index]!, { fetching: [`image ${image} from h1`], wakeAt: 0 })
-    if (hasOlderHost)
-      Object.assign(others[0]!, { engineLabels: engineLabelsOf('1.1.0'), wakeAt: 0 })
     sim.run(2_000)
     lost.kill()
     sim.run(30_000)
@@ -70,11 +67,10 @@ describe('a host that lacks the image', () => {
     assert.match(why, /was unreachable; it has the image$/)
   })
 
-  test('is not if all lack it, if it is another image, or beside an older host', () => {
+  test('is not if all lack it, or if it is another image', () => {
     const usual = failOver([]).index
     assert.equal(failOver([0, 1]).index, usual)
     assert.equal(failOver([usual], { image: 'other' }).index, usual)
-    assert.equal(failOver([usual], { hasOlderHost: true }).index, usual)
   })
 
   test('gets its share of new replicas', () => {

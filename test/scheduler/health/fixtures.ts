@@ -1,5 +1,4 @@
 import type { ServiceSpec } from '../../../src/spec/service/service-spec.ts'
-import { capabilityLabels } from '../../../src/spec/versions/capabilities.ts'
 import { toPlacementView } from '../../../src/views/placement-view.ts'
 import type { SimulatedHost } from '../simulated-host.ts'
 import { createSimulation, type Simulation } from '../simulation.ts'
@@ -7,7 +6,7 @@ import { createSimulation, type Simulation } from '../simulation.ts'
 /** Hosts of this release that know each other. */
 export const createCluster = (hosts = 3, seed = 1): Simulation => {
   const sim = createSimulation(hosts, seed)
-  for (const host of sim.hosts) Object.assign(host, { engineLabels: capabilityLabels(), wakeAt: 0 })
+  for (const host of sim.hosts) host.wakeAt = 0
   sim.run(1_000)
   return sim
 }

@@ -72,18 +72,6 @@ describe('a host that cannot create a replica', () => {
     assert.deepEqual([version, trouble?.reason, sim.where('db')], [db.version, NO_SPACE, ['h1']])
   })
 
-  test('keeps it while a host of an older release is a member', () => {
-    const sim = deploy({ web: spec() })
-    const full = hostOf(sim, 'web')
-    Object.assign(sim.host('h3'), { engineLabels: {}, wakeAt: 0 })
-    sim.run(1_000)
-    fill(sim, full.id)
-    crash(full, 'web/1')
-    sim.run(SETTLE_MS)
-    assert.equal(replicaOn(sim, 'h1', 'web').host, full.id)
-    assert.equal(serviceOn(sim, 'h1', 'web').trouble?.reason, NO_SPACE)
-  })
-
   test('does not get the next run of a job that it has failed', () => {
     const sim = deploy({ migrate: job() })
     fill(sim, ...startsOf(sim, 'migrate'))

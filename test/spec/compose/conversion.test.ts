@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { toServiceSpec } from '../../../src/spec/compose/service-spec.ts'
-import { toLegacySpec } from '../../../src/spec/legacy/shared-network-spec.ts'
 import type { ServiceSpec } from '../../../src/spec/service/service-spec.ts'
 import { withCapabilityConstraints } from '../../../src/spec/versions/capabilities.ts'
 import { requiredCapabilities } from '../../support/required-capabilities.ts'
@@ -79,25 +78,6 @@ describe('the request for a container', () => {
 })
 
 describe('the version of a service', () => {
-  // As the previous release computed them. A change here recreates users' containers.
-  const versions: Record<string, string> = {
-    'environment: {B: 1, A: x, UNSET: }, cap_add: [net_admin], stop_signal: QUIT':
-      '9b0f6490d4913fbd',
-    'entrypoint: [], command: serve, init: false, cpu_shares: 0': '314052cbecc4e01e',
-    'volumes: [{type: bind, source: /a, target: /a}, "data:/b:z", "/c:/c:ro,rslave", /d]':
-      '0fc876b928d5b090',
-    'devices: [vendor.com/fpga=1], healthcheck: {test: ok, interval: 1.5s}, logging: {}':
-      '7f9f7394ad2348e6',
-    'ports: ["80:80", "53:53/udp"], expose: [81], links: ["db:data"]': 'e7ecbc368944b218',
-    'network_mode: host, ports: ["80:80"]': '9a9785015e6764ba',
-    'network_mode: bridge, mac_address: "02:00:00:00:00:01", dns_search: [a.org]':
-      '100f061fd38a6eb4',
-  }
-  for (const [keys, version] of Object.entries(versions)) {
-    test(`outlasts an upgrade on the legacy network: ${keys}`, async () =>
-      assert.equal((await specOf(keys, IMAGE, toLegacySpec)).version, version))
-  }
-
   test("changes if a name without a value removes one of the image's variables", async () => {
     const image = { ...IMAGE, variables: ['UNSET'] }
     const [kept, removed] = [

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { THE_ROUTER } from '../../../src/runtime/networks/start-gate.ts'
-import { exitReason } from '../../../src/runtime/observed-container.ts'
 import {
   AWAITS_PRE_START,
   RUNS_POST_START,
@@ -39,15 +38,6 @@ test('a code overrules the sentence, even one that only a newer release knows', 
   assert.ok(hasCode({ code: 'exit', reason: 'in other words' }, 'exit'))
   assert.ok(!hasCode({ code: 'from-the-future', reason: 'exited with code 1' }, 'exit'))
   assert.ok(!hasCode(undefined, 'exit'))
-})
-
-test('older commands still recognize an exit', () => {
-  for (const [exitCode, oom] of [
-    [1, false],
-    [139, false],
-    [137, true],
-  ] as const)
-    assert.ok(hasCode({ reason: exitReason({ exitCode, oom }) }, 'exit'))
 })
 
 test('the entries of waiting_for on which other releases decide keep their names', () => {

@@ -60,7 +60,7 @@ export const createHostKeyReplacement = (
 
   return {
     update: (view: ClusterView): number => {
-      const rank = rankActingHosts(view, 'certificates').indexOf(self)
+      const rank = rankActingHosts(view).indexOf(self)
       const { requests, waitMs } = advance(toInput(view), rank, now())
       if (isBusy || requests.length === 0) return waitMs
       isBusy = true

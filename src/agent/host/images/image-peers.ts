@@ -13,7 +13,7 @@ const ARCHIVE_TIMEOUT_MS = 5 * 60_000
 const LOGIN_TIMEOUT_MS = 5_000
 const MAX_LOGIN_BYTES = 64 * 1024
 
-/** Rejects if the node cannot send it, as one of an older release cannot. */
+/** Rejects if the node cannot send it. */
 export const requestArchive = async (
   channel: Pick<PeerChannel, 'get'>,
   member: Member,

@@ -59,7 +59,7 @@ export const hostRm = defineCommand<HostRmOptions>({
       yes,
       ...login
     } = options
-    // Scripts for earlier releases run `promote` themselves after --yes, and may choose the copy.
+    // Scripts may run `promote` themselves after --yes, and may choose the copy.
     const promotes = promote ?? (!yes || replace !== undefined)
     const replacement =
       replace === undefined

@@ -1,6 +1,6 @@
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../../lib/command-error.ts'
-import { formatStep, listWarnings } from '../../../lib/steps.ts'
+import { listWarnings } from '../../../lib/steps.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
 import {
@@ -36,17 +36,12 @@ const STATE_TEXTS: Readonly<Record<HostStatus['state'], string | undefined>> = {
   applied: undefined,
   pending: 'has not applied the settings yet',
   unreachable: 'does not answer, and applies the settings when it is back',
-  'too-old': 'runs an older Serfnode, and applies the settings after',
 }
 
 const reportHosts = (hosts: readonly HostStatus[], context: CommandContext): void => {
   const { err } = context
   for (const { name, state, problems, steps } of hosts) {
-    const step = {
-      text: `${name} ${STATE_TEXTS[state]}`,
-      ...(state === 'too-old' && { command: 'serfnode upgrade' }),
-    }
-    if (STATE_TEXTS[state]) warn(err, printable(formatStep(step, commandPrefix(context))))
+    if (STATE_TEXTS[state]) warn(err, printable(`${name} ${STATE_TEXTS[state]}`))
     for (const problem of listWarnings({ warnings: problems, steps }, commandPrefix(context)))
       warn(err, printable(`${name}: ${problem}`))
   }

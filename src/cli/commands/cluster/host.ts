@@ -22,7 +22,7 @@ export const hostLs = defineCommand<{ json?: boolean }>({
   ],
   runsIn: 'anywhere',
   run: async ({ json }, context) => {
-    const host = await requireHost(context)
+    const host = await requireHost(context, { mayBeOld: true })
     const hosts = await listVersionedHosts(host)
     if (json) context.out.line(JSON.stringify(hosts, null, 2))
     else context.out.write(renderHosts(await host.machines(hosts), context.out, VERSION_COLUMNS))

@@ -1,3 +1,4 @@
+import { restyle } from '../../../lib/terminal/screen.ts'
 import { upgradeHost } from '../../../operations/upgrade/on-host/upgrade-host.ts'
 import { type UpgradeOptions, upgradeCluster } from '../../../operations/upgrade/upgrade-cluster.ts'
 import { argument, defineCommand, option } from '../../command.ts'
@@ -25,7 +26,14 @@ export const upgrade = defineCommand<UpgradeOptions & { onHost?: string }>({
   runsIn: 'anywhere',
   run: async ({ onHost, ...options }, context) => {
     if (onHost === undefined) await upgradeCluster(options, context)
-    else await upgradeHost({ imageName: onHost, renewsRouter: options.routers === true }, context)
+    else {
+      // The command prints this container's log only afterwards.
+      const err = restyle(context.err, { hidesProgress: true })
+      await upgradeHost(
+        { imageName: onHost, renewsRouter: options.routers === true },
+        { ...context, err },
+      )
+    }
     return 0
   },
 })

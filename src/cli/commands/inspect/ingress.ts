@@ -2,14 +2,12 @@ import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { requireHost } from '../../../connect/nodes/find-host.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
-import { assertKnownToNode } from '../../../operations/legacy/host-settings.ts'
 import type { IngressView } from '../../../views/ingress-view.ts'
 import { type CommandContext, defineCommand, jsonOption } from '../../command.ts'
 import { renderUrls } from '../../output/url-table.ts'
 
 const readIngress = async (context: CommandContext): Promise<IngressView> => {
   const placement = await (await requireHost(context)).hosts()
-  if (!placement.ingress) assertKnownToNode(placement, ['ingress'])
   return placement.ingress ?? { urls: [], proxies: [] }
 }
 

@@ -1,14 +1,17 @@
 // `backup restore`: chooses a backup, refuses what cannot work, asks, and says what has happened.
+
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
+import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
 import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
 import { listProjectMounts } from '../../../spec/compose/project-paths.ts'
 import type { BackupSettings } from '../../../spec/service/backup.ts'
+import { lacksCapability } from '../../../spec/versions/capabilities.ts'
 import type { OperationContext } from '../../context.ts'
 import { awaitCluster } from '../../hosts/await-cluster.ts'
 import { findOrStartHost } from '../../hosts/host-node.ts'
-import { refuseOlderHosts } from '../../hosts/refuse-older-hosts.ts'
+import { describeUpdates } from '../../hosts/host-versions.ts'
 import { unique } from '../../mounts/path-facts.ts'
 import { assertSameProject } from '../../project/same-project.ts'
 import type { Consent } from '../../streams/confirm.ts'
@@ -56,11 +59,11 @@ export const openRestore = async (
   const settings = await requireBackupSettings(original)
   const host = await findOrStartHost(context)
   const { hosts, self } = await awaitCluster(host)
-  refuseOlderHosts(
-    hosts.filter(({ id }) => id === self),
-    '1.19.0',
-    'for this restore',
-  )
+  const old = hosts.find((each) => each.id === self && lacksCapability(each, 'scratch-copies'))
+  if (old)
+    throw new CommandError('conflict', `the Serfnode on ${old.name} is too old for this restore`, {
+      hint: describeUpdates([old]),
+    })
   const source = await openWorker(settings, host, context)
   const worker =
     project === original

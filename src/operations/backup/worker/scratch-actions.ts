@@ -5,7 +5,6 @@ import { printable } from '../../../lib/terminal/printable.ts'
 import { deadlineSignal } from '../../../lib/time.ts'
 import { LABEL } from '../../../runtime/labels.ts'
 import { downProject } from '../../down/down-project.ts'
-import { readVolumeSets } from '../../volumes/archives/archive-host.ts'
 import { importFrom } from '../../volumes/archives/import-archive.ts'
 import { createTarReader } from '../../volumes/archives/tar-reader.ts'
 import { writeArchive } from '../../volumes/archives/volume-tar.ts'
@@ -32,7 +31,7 @@ export const createScratchActions = (context: WorkerContext): ScratchActions => 
     observe: async () => {
       const cluster = await openVolumeCluster(context)
       const specs = selectSpecs(await readDeployedSpecs(cluster.local), settings.project)
-      return { ...cluster, ...(await readVolumeSets(cluster)), specs }
+      return { ...cluster, ...(await cluster.local.get('/v1/volumes/sets')), specs }
     },
 
     measure: async (id) => {

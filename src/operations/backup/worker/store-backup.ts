@@ -1,4 +1,5 @@
 // Stores one backup. Data that cannot be read leaves a gap; a failure of the repository ends the backup.
+
 import { randomBytes } from 'node:crypto'
 import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
@@ -6,12 +7,11 @@ import { readFolderKind } from '../../../runtime/volumes/copies/read-folder.ts'
 import { formatSize } from '../../../spec/units.ts'
 import { listVolumes } from '../../../views/diagnosis/custody-notes.ts'
 import { withProgress } from '../../volumes/archives/archive-files.ts'
-import { openSetHost, readVolumeSets } from '../../volumes/archives/archive-host.ts'
 import { archiveSets, inspectSet } from '../../volumes/archives/export-sets.ts'
 import { type ArchivedSet, listArchivedNames } from '../../volumes/archives/manifest.ts'
 import { type SnapshotSource, takeSnapshot } from '../../volumes/archives/take-snapshot.ts'
 import { requireWholeTar } from '../../volumes/archives/tar-reader.ts'
-import { openVolumeCluster } from '../../volumes/host-access.ts'
+import { openHostAccess, openVolumeCluster } from '../../volumes/host-access.ts'
 import {
   type BackupGap,
   type BackupIndex,
@@ -111,7 +111,7 @@ export const storeBackup = async (
 const observe = async (only: BackupRequest['only'], context: WorkerContext) => {
   const cluster = await openVolumeCluster(context)
   const [{ sets, architectures }, services, deployed] = await Promise.all([
-    readVolumeSets(cluster),
+    cluster.local.get('/v1/volumes/sets'),
     cluster.local.services(),
     readDeployedSpecs(cluster.local),
   ])
@@ -152,7 +152,7 @@ const inspectSources = async (
     inspect: (source: SnapshotSource) => Promise<void>,
   ) => {
     try {
-      const source = hosts.get(host) ?? { access: await openSetHost(cluster, host), volumes: [] }
+      const source = hosts.get(host) ?? { access: await openHostAccess(cluster, host), volumes: [] }
       await inspect(source)
       if (source.volumes.length > 0) hosts.set(host, source)
     } catch (error) {

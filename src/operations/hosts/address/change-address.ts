@@ -4,7 +4,6 @@
 import type { HostClient } from '../../../connect/api/host-client.ts'
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { describeUnreachable, isHostReachable } from '../../../connect/engine/host-engines.ts'
-import { ignoreMissingRoute } from '../../../connect/legacy/missing-routes.ts'
 import { requireHostNode } from '../../../connect/nodes/find-host.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { isAddress, isPrivateIpv4 } from '../../../lib/ip.ts'
@@ -14,7 +13,6 @@ import { createProgress } from '../../../lib/terminal/progress.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
 import { describeHostNetwork } from '../../../network/advertise/host-address/helper.ts'
 import type { OperationContext } from '../../context.ts'
-import { assertChoosesAddresses, explainUntriable } from '../../legacy/host-address.ts'
 import { GOSSIP_PORT } from '../../run-node/gossip-port.ts'
 import { awaitAddress, findSerfIp, saveAddressChoice } from './apply-address.ts'
 import { type AddressCandidate, toCandidate, toChoice, toTrialChoice } from './candidates.ts'
@@ -71,10 +69,9 @@ export const changeHostAddress = async (
   const hosts = await listAddressedHosts(client)
   const host = findNamedHost(hosts, name)
   assertReachable(host, wanted)
-  assertChoosesAddresses(host)
-  const shared = await client.get('/v1/settings').catch(ignoreMissingRoute)
+  const shared = await client.get('/v1/settings')
   // The floating address would pass for 1:1 NAT, for as long as this host holds it.
-  if (wanted === shared?.settings['floating_address']) throw floatingAddressError(wanted)
+  if (wanted === shared.settings['floating_address']) throw floatingAddressError(wanted)
   const others = hosts.filter((other) => other !== host && isHostReachable(other))
   const docker = engineOf(client, host)
   const node = await requireHostNode(docker, host.name)
@@ -126,8 +123,6 @@ const findObjection = async (
 ): Promise<string | undefined> => {
   const { address, local, port } = candidate
   if (others.length === 0) return local === address ? undefined : `no other host can try ${address}`
-  const obstacle = explainUntriable(others, address)
-  if (obstacle) return obstacle
   const dialers = await Promise.all(others.map((other) => openHostMachine(client, other, scope)))
   const { failed, untried } = await tryCandidate(machine, candidate, dialers)
   if (failed.length > 0) return `${failed.join(', ')} cannot connect to ${address}:${port}`

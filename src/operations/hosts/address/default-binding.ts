@@ -8,7 +8,6 @@ import { readNodeFile } from '../../../connect/nodes/nodes.ts'
 import type { Docker } from '../../../drivers/docker/client.ts'
 import { judgeBinding } from '../../../network/advertise/cluster-listeners.ts'
 import { hasClusterBind } from '../../../network/advertise/host-address/address-files.ts'
-import { choosesAddresses } from '../../legacy/host-address.ts'
 import {
   type AddressedHost,
   engineOf,
@@ -32,8 +31,7 @@ export const watchDefaultBinding = (client: HostClient): (() => Promise<string[]
     // A host does not answer while its agent restarts.
     if (await isSettled(docker, host).catch(() => false)) settled.add(host.id)
   }
-  const isOpen = (host: AddressedHost): boolean =>
-    !settled.has(host.id) && isHostReachable(host) && choosesAddresses(host)
+  const isOpen = (host: AddressedHost): boolean => !settled.has(host.id) && isHostReachable(host)
   return async () => {
     const hosts = await listAddressedHosts(client)
     await Promise.all(hosts.filter(isOpen).map(check))

@@ -13,7 +13,7 @@ export type AddressedHost = HostView & { isSelf: boolean; gossip?: { addr: strin
 
 export const listAddressedHosts = async (client: HostClient): Promise<AddressedHost[]> => {
   const [{ self, hosts }, { members }] = await Promise.all([
-    client.hosts(),
+    client.get('/v1/hosts'),
     client.get('/v1/members'),
   ])
   return hosts.map((host) => {

@@ -1,6 +1,5 @@
 import type { HostClient } from '../../../connect/api/host-client.ts'
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
-import { acceptsField } from '../../../connect/legacy/request-fields.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { isUnderWay, nameOfHost } from '../../../views/diagnosis/custody-notes.ts'
 import type { PlacementView, ReplicaView } from '../../../views/placement-view.ts'
@@ -58,7 +57,7 @@ export const handOver = async (
     context,
   )
   if (uncopied) throw uncopied
-  if (acceptsField(before, 'leaving')) await local.post(hostPath(self), { leaving: true })
+  await local.post(hostPath(self), { leaving: true })
 }
 
 /** The drain leaves these services with their data, but they move next. */

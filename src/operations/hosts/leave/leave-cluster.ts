@@ -3,6 +3,7 @@ import { forgetCluster } from '../../../connect/clusters/cluster-store.ts'
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { describeUnreachable, isHostReachable } from '../../../connect/engine/host-engines.ts'
 import { findHostNode } from '../../../connect/nodes/find-host.ts'
+import { refuseOldNode } from '../../../connect/nodes/refuse-old-hosts.ts'
 import type { Docker } from '../../../drivers/docker/client.ts'
 import { isDockerError } from '../../../drivers/docker/errors.ts'
 import { CommandError } from '../../../lib/command-error.ts'
@@ -46,6 +47,7 @@ export const leaveCluster = async (
   context: StreamingContext,
 ): Promise<Departure | undefined> => {
   const node = await findHostNode(docker)
+  refuseOldNode(node)
   const placement = node && (await reviveNode(docker, node.Id, context.signal))
   if (!placement) {
     if (node && options.isNamed)

@@ -6,7 +6,6 @@ import { CommandError } from '../../../lib/command-error.ts'
 import { pollUntil } from '../../../lib/time.ts'
 import { isHostReporting } from '../../../views/diagnosis/replica-diagnosis.ts'
 import type { HostView, PlacementView } from '../../../views/placement-view.ts'
-import { waitsForCopies } from '../../legacy/host-removal.ts'
 import { type CheckedPromotion, checkPromotion } from '../../volumes/promote-copy.ts'
 import { planRemoval, type RemovalEffect } from './plan-removal.ts'
 
@@ -53,7 +52,7 @@ const endsWithRemoval = (
   placement: PlacementView,
   lost: HostView,
 ): boolean => {
-  if (!(refusal instanceof NodeError) || !waitsForCopies(placement, lost)) return false
+  if (!(refusal instanceof NodeError)) return false
   const voters = placement.hosts.filter(({ id, left }) => id !== lost.id && !left)
   const margin = 2 * voters.filter(isHostReporting).length - voters.length
   const { reason_code: code } = refusal.failure

@@ -54,7 +54,7 @@ export const describeEffect = (
         return `${services} has no copy of ${data}, and will wait until you restore a backup; to start it empty instead: ${serfnode} volume forget ${effect.data[0]}`
       return `${services} has a copy, and will wait${effect.copy.services.length > 0 ? '' : ' after its next up'} (${describeCopy(effect.copy, placement)}) until you run: ${promote}`
     case 'empty':
-      return `${services} will start elsewhere with empty volumes${isPinned ? ', once a host fits' : ''}${effect.copy ? `; to use the copy instead, first run: ${promote}` : data && `: ${data} has no copy`}`
+      return `${services} will start elsewhere with empty volumes${isPinned ? ', once a host fits' : ''}${data && `: ${data} has no copy`}`
     case 'refill':
       return `${services}.${effect.member} starts empty on ${replacement ? 'the new host' : 'a host without another member, once there is one'}, and fills again from the other members${effect.ready < effect.needed ? `; but ${effect.ready} of them ${effect.ready === 1 ? 'is' : 'are'} ready and it needs ${effect.needed}, so ${data} may have writes that they lack` : ''}`
     case 'return':

@@ -11,7 +11,6 @@ import { formatHandover, listVolumes } from '../../../views/diagnosis/custody-no
 import type { PlacementView } from '../../../views/placement-view.ts'
 import { refreshCluster } from '../../clusters/remember-cluster.ts'
 import type { StreamingContext } from '../../context.ts'
-import { warnOfRejoin } from '../../legacy/host-removal.ts'
 import { openVolumeCluster } from '../../volumes/host-access.ts'
 import { type CheckedPromotion, startPromotions } from '../../volumes/promote-copy.ts'
 import { describeHostData } from '../describe-host-data.ts'
@@ -156,7 +155,6 @@ const reportRemoval = async (
   const data = describeHostData(placement, lost.id).join(', ')
   if (data) err.line(printable(`gone with ${name}: ${data}`))
   err.line(printable(`removed host ${name}`))
-  warnOfRejoin({ placement, lost }, name, err)
   if (!lost.left)
     err.line(
       `it still has the secret of the cluster; if you no longer trust it: ${wording.serfnode} keys replace-secret`,

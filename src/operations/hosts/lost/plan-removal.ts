@@ -2,16 +2,13 @@
 
 import { pickUserLabels } from '../../../connect/clusters/cluster-labels.ts'
 import type { NextStep } from '../../../lib/steps.ts'
+import { lacksCapability } from '../../../spec/versions/capabilities.ts'
 import type { CopyView, HandoverView } from '../../../views/custody-view.ts'
 import { findNewestCopy, listCopies } from '../../../views/diagnosis/copy-notes.ts'
 import { isHostReporting } from '../../../views/diagnosis/replica-diagnosis.ts'
 import type { HostView, PlacementView, ReplicaView } from '../../../views/placement-view.ts'
 import type { VolumeView } from '../../../views/volume-view.ts'
-import {
-  listServicesWithUnknownData,
-  waitsForCopies,
-  waitsWithoutCopy,
-} from '../../legacy/host-removal.ts'
+import { listServicesWithUnknownData } from '../../legacy/host-removal.ts'
 import { listCurrentVolumes } from '../../volumes/current-volumes.ts'
 import {
   type ClusterFacts,
@@ -28,12 +25,11 @@ export type RemovalEffect = { services: readonly string[]; data: readonly string
   | { type: 'promote'; copy: CopyView; afterRemoval?: boolean }
   | { type: 'refused'; copy: CopyView; reason: string; steps: readonly NextStep[] }
   | { type: 'wait'; copy?: CopyView }
-  | { type: 'empty'; copy?: CopyView }
   | { type: 'return'; host: string }
   | { type: 'refill'; member: number; ready: number; needed: number }
   | { type: 'pinned'; reason: string }
   | { type: 'standby'; namesHost: boolean }
-  | { type: 'lose-volume' | 'lose-folder' | 'start' }
+  | { type: 'empty' | 'lose-volume' | 'lose-folder' | 'start' }
 )
 
 export const planRemoval = (
@@ -46,7 +42,7 @@ export const planRemoval = (
   )
   const isKept = (name: string): boolean => kept.some(({ data }) => data.includes(name))
   for (const copy of rankCopies(placement, lost))
-    if (!copy.volumes.some(isKept)) kept.push(planCopy(copy, placement, lost, promotes))
+    if (!copy.volumes.some(isKept)) kept.push(planCopy(copy, placement, promotes))
   return [
     ...kept,
     ...listVolumesOf(placement, lost)
@@ -89,17 +85,12 @@ const isUsable = (copy: CopyView, placement: PlacementView): boolean =>
 const rankCopies = (placement: PlacementView, { id }: HostView): CopyView[] =>
   listCopies(placement).filter(({ from, to, lacks }) => from === id && to !== id && !lacks)
 
-const planCopy = (
-  copy: CopyView,
-  placement: PlacementView,
-  lost: HostView,
-  promotes: boolean,
-): RemovalEffect => {
+const planCopy = (copy: CopyView, placement: PlacementView, promotes: boolean): RemovalEffect => {
   const recorded = (placement.volumes ?? []).filter(({ name }) => copy.volumes.includes(name))
   const services = copy.services.length > 0 ? copy.services : [...new Set(recorded.map(serviceOf))]
   const subject = { services, data: copy.volumes, copy }
   if (promotes && isUsable(copy, placement)) return { type: 'promote', ...subject }
-  return { type: waitsForCopies(placement, lost) ? 'wait' : 'empty', ...subject }
+  return { type: 'wait', ...subject }
 }
 
 /** Also a volume that was gone before. */
@@ -132,7 +123,10 @@ const planLoss = (volume: VolumeView, placement: PlacementView): RemovalEffect =
   }
   const subject = { services: [service], data: [volume.name] }
   if (isGlobalService(placement, service)) return { type: 'lose-volume', ...subject }
-  if (waitsWithoutCopy(placement)) return { type: 'wait', ...subject }
+  // The node that removes the host decides. One of 1.18.0 lets the service start empty.
+  const { self, hosts } = placement
+  if (!hosts.some((host) => host.id === self && lacksCapability(host, 'reachable-from')))
+    return { type: 'wait', ...subject }
   return { type: volume.state === 'unused' ? 'lose-volume' : 'empty', ...subject }
 }
 

@@ -10,7 +10,6 @@ import type { HostView, PlacementView } from '../../../views/placement-view.ts'
 import type { StreamingContext } from '../../context.ts'
 import { askUnless } from '../../streams/confirm.ts'
 import { findHostView } from '../../volumes/host-access.ts'
-import { refuseOlderHosts } from '../refuse-older-hosts.ts'
 import { findTrouble } from './find-trouble.ts'
 import { DEFAULT_REBOOT_COMMAND } from './host-shell.ts'
 import {
@@ -54,11 +53,6 @@ export const rebootHosts = async (
   const placement = await actions.awaitCluster()
   const { done, due } = chooseHosts(placement, options.hosts, Date.now())
   const isResumed = due.some(({ labels }) => isRebootBegun(labels))
-  refuseOlderHosts(
-    placement.hosts.filter(({ left }) => !left),
-    '1.16.0',
-    'for host reboot',
-  )
   // A host that is out of service may need its pauses ended first. Its turn checks the health.
   if (!isResumed || placement.excluded) assertHealthy(placement)
   const turns = orderTurns(await Promise.all(due.map((host) => planTurn(host, placement, session))))

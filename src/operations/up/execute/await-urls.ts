@@ -15,11 +15,7 @@ import type {
   UrlView,
 } from '../../../views/ingress-view.ts'
 import { formatList, formatUtc } from '../../../views/text/format.ts'
-import {
-  describeProxy,
-  formatCertificate,
-  formatOrderFailure,
-} from '../../../views/text/url-texts.ts'
+import { describeProxy, formatCertificate } from '../../../views/text/url-texts.ts'
 import type { OperationContext } from '../../context.ts'
 
 export const URL_LIMITS = {
@@ -47,8 +43,6 @@ type UrlRequest = {
   project: string
   services: readonly string[]
   limits: typeof URL_LIMITS
-  /** From before this `up`. */
-  before?: IngressView | undefined
 }
 
 type WaitContext = Pick<OperationContext, 'err' | 'signal' | 'engine'>
@@ -72,7 +66,7 @@ export const awaitUrls = async (
   const failed = last.proxies.filter(hasFailed)
   if (failed.length > 0) throw toProxyError(project, failed)
   assertNotTaken(last.urls)
-  for (const warning of listUrlWarnings(last, request.before, commandPrefix(context)))
+  for (const warning of listUrlWarnings(last, commandPrefix(context)))
     warn(context.err, printable(warning))
   return last.urls
 }
@@ -107,7 +101,7 @@ const poll = async (
 
 const hasFailed = ({ state }: ProxyView): boolean => state === 'failed'
 
-const isLive = ({ state }: ProxyView): boolean => state !== 'unreachable' && state !== 'too-old'
+const isLive = ({ state }: ProxyView): boolean => state !== 'unreachable'
 
 const listNames = (items: readonly { name: string }[]): string =>
   formatList([...new Set(items.map(({ name }) => name))], 3)
@@ -168,33 +162,21 @@ const assertNotTaken = (urls: readonly UrlView[]): void => {
   })
 }
 
-const listUrlWarnings = (
-  { urls, proxies }: IngressView,
-  before: IngressView | undefined,
-  prefix: string,
-): Set<string> =>
+const listUrlWarnings = ({ urls, proxies }: IngressView, prefix: string): Set<string> =>
   new Set([
     ...proxies.filter(({ state }) => state !== 'current').map(describeProxy),
     ...urls.flatMap(({ name, certificate }) => {
       if (!certificate || (certificate.state === 'valid' && !certificate.failure)) return []
-      const earlier = before?.urls.find((url) => url.name === name)?.certificate
-      const failure = describeOrder(certificate, earlier, prefix)
+      const failure = describeOrder(certificate, prefix)
       return `${name}: ${formatCertificate(certificate)}; ${failure}`
     }),
   ])
 
 /** A failure from before this `up` is not its result. */
-const describeOrder = (
-  certificate: CertificateView,
-  earlier: CertificateView | undefined,
-  prefix: string,
-) => {
+const describeOrder = (certificate: CertificateView, prefix: string) => {
   const { failure } = certificate
   const see = `see: ${prefix} ingress`
   if (!failure) return see
   if (failure.retry === 'running') return `a new order is under way; ${see}`
-  // An older node repeats no order for an `up`.
-  if (!failure.retry && failure.count !== earlier?.failure?.count)
-    return formatOrderFailure(certificate, prefix)
   return `no new order before ${formatUtc(failure.next_attempt)}, to stay within the authority's limits; the hosts make it by themselves; for the earlier failure, ${see}`
 }

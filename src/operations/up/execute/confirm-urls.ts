@@ -19,7 +19,7 @@ export const confirmUrls = async (
   if (start === false || !(hasRoutes || hadRoutes)) return []
   const { awaitUrls, chooseLimits } = await import('./await-urls.ts')
   const limits = chooseLimits(cluster.ingress, waitTimeout)
-  const request = { host, project: project.name, services, limits, before: cluster.ingress }
+  const request = { host, project: project.name, services, limits }
   const urls = await awaitUrls(request, context)
   await checkListening(up, waitTimeout, context)
   if (urls.length === 0) return []

@@ -69,7 +69,7 @@ const storeAndAwait = async (
     ...options,
     current,
     settings,
-    source: describeDeploySource(cluster, prepared, context),
+    source: describeDeploySource(prepared, context),
     onStored: () => {
       onStored?.()
       return reportProtection(prepared, deps)

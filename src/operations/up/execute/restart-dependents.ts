@@ -1,6 +1,6 @@
 // `depends_on` with `restart: true`: a service is restarted when `up` has replaced that dependency.
 // The node marks the replicas as due, which outlasts this command. Comparing the project before and
-// after also covers an older node, and a replica that has started during the update.
+// after also covers a replica that has started during the update.
 
 import { isJob } from '../../../spec/service/service-spec.ts'
 import type { ServiceView } from '../../../views/service-view.ts'

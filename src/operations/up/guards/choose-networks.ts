@@ -1,10 +1,8 @@
 // Decides from the state of the cluster and of this engine how a project's services are connected.
 
-import type { HostClient } from '../../../connect/api/host-client.ts'
 import type { DockerNetwork } from '../../../drivers/docker/api/networks.ts'
 import type { Docker } from '../../../drivers/docker/client.ts'
 import { LABEL } from '../../../runtime/labels.ts'
-import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
 import type { ComposeProject } from '../../../spec/compose/model.ts'
 import {
   findNetworkWarnings,
@@ -18,39 +16,19 @@ import { locateFinding } from '../../../spec/compose/parse/context.ts'
 import { toServiceSpec } from '../../../spec/compose/service-spec.ts'
 import { HOST_BINDING_OPTION } from '../../../spec/service/host-ports.ts'
 import { formatProblem } from '../../../spec/yaml/config-error.ts'
-import type { PlacementView } from '../../../views/placement-view.ts'
-import { chooseBesideOldHosts, type SharedNetworkChoice } from '../../legacy/up/shared-network.ts'
 import { isComposeContainer } from '../../take-over/compose-containers.ts'
 import { nameHost, refuseMissingExternals } from '../checks.ts'
 import type { ClusterRequest } from '../observe/request.ts'
 import { refuseFindings, type UpVerdict, warning } from '../plan/verdict.ts'
 import type { SpecConverter } from '../service-specs.ts'
 
-export type NetworkFacts = {
-  local: readonly LocalNetwork[]
-  /** Only while a host has no Compose networks. */
-  besideOldHosts: SharedNetworkChoice | undefined
+type NetworkedUp = Pick<ClusterRequest, 'narrowed' | 'cluster'> & {
+  networks: readonly LocalNetwork[]
 }
-
-type NetworkedUp = Pick<ClusterRequest, 'narrowed' | 'cluster'> & { networks: NetworkFacts }
-
-export const observeNetworks = async (
-  project: LoadedProject,
-  {
-    host,
-    cluster,
-  }: { host: Pick<HostClient, 'services'> & { docker: NetworkReader }; cluster: PlacementView },
-): Promise<NetworkFacts> => ({
-  local: await readLocalNetworks(host.docker, project),
-  besideOldHosts: await chooseBesideOldHosts(project, cluster, host),
-})
 
 export const checkNetworks = (up: NetworkedUp): UpVerdict[] => {
   const { narrowed: project, cluster, networks } = up
-  const { verdicts = [], convert } = networks.besideOldHosts ?? {}
-  const refuseMissing = (known: readonly { name: string }[]): UpVerdict[] =>
-    refuseMissingExternals(project, 'networks', known, () => nameHost(cluster))
-  if (convert) return [...verdicts, ...refuseMissing(networks.local)]
+  const known = [...networks, ...(cluster.networks ?? [])]
   const existing = findExistingNetworks(up)
   const findings = [
     ...findNetworkWarnings(project, existing),
@@ -61,8 +39,7 @@ export const checkNetworks = (up: NetworkedUp): UpVerdict[] => {
     ),
   ]
   return [
-    ...verdicts,
-    ...refuseMissing([...networks.local, ...(cluster.networks ?? [])]),
+    ...refuseMissingExternals(project, 'networks', known, () => nameHost(cluster)),
     ...refuseFindings(project, findScopeProblems(project, existing)),
     ...findings.map((found) => warning(formatProblem(locateFinding(found, project.source.locate)))),
   ]
@@ -71,9 +48,8 @@ export const checkNetworks = (up: NetworkedUp): UpVerdict[] => {
 export const chooseConverter = (up: NetworkedUp): SpecConverter => {
   const existingNetworks = findExistingNetworks(up)
   const { inactiveServices } = up.narrowed.source
-  const convert: SpecConverter = (project, name, inputs) =>
+  return (project, name, inputs) =>
     toServiceSpec(project, name, { ...inputs, existingNetworks, inactiveServices })
-  return up.networks.besideOldHosts?.convert ?? convert
 }
 
 const describeForeign = (name: string): string =>
@@ -82,10 +58,10 @@ const describeForeign = (name: string): string =>
 type NetworkReader = Pick<Docker, 'listNetworks' | 'listContainers'>
 
 /** `isTaken`: Serfnode did not make it, and it is not one that Compose leaves to this project. */
-type LocalNetwork = Omit<ExistingNetwork, 'scope'> & { name: string; isTaken: boolean }
+export type LocalNetwork = Omit<ExistingNetwork, 'scope'> & { name: string; isTaken: boolean }
 
 /** The project's networks that this engine has. An external one may be named by its id. */
-const readLocalNetworks = async (
+export const readLocalNetworks = async (
   docker: NetworkReader,
   { name: project, networks = {} }: ComposeProject,
 ): Promise<LocalNetwork[]> => {
@@ -116,7 +92,7 @@ const readLocalNetworks = async (
 const findExistingNetworks = ({
   narrowed: { networks = {} },
   cluster: { networks: shared = [] },
-  networks: { local },
+  networks: local,
 }: NetworkedUp): ExistingNetworks =>
   new Map(
     Object.values(networks).flatMap(({ name, external }): [string, ExistingNetwork][] => {

@@ -2,6 +2,7 @@
 
 import { createHostClient } from '../../../connect/api/host-client.ts'
 import { findHostNode } from '../../../connect/nodes/find-host.ts'
+import { refuseOldHosts, refuseOldNode } from '../../../connect/nodes/refuse-old-hosts.ts'
 import type { Docker } from '../../../drivers/docker/client.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
@@ -9,7 +10,6 @@ import type { OperationContext } from '../../context.ts'
 import { awaitCluster } from '../../hosts/await-cluster.ts'
 import { HOST_NODE } from '../../hosts/host-node.ts'
 import type { ClusterConnection } from '../../images/cluster-images.ts'
-import { requireHistory } from '../../legacy/release-history.ts'
 import { createImageRecorder } from './image-recorder.ts'
 import { connectToNoCluster, type UpMeans } from './means.ts'
 
@@ -24,10 +24,11 @@ const connect = async (
   { env, signal }: OperationContext,
 ): Promise<ClusterConnection> => {
   const node = await findHostNode(docker)
+  refuseOldNode(node)
   if (node?.State.Running) {
     const host = createHostClient(docker, node.Id, signal)
     const cluster = await awaitCluster(host)
-    requireHistory(cluster, 'cannot do a dry run')
+    refuseOldHosts(cluster.hosts)
     return { host, cluster }
   }
   if (node) {

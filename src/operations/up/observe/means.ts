@@ -1,6 +1,8 @@
 // All that the observation of `up` changes, it changes through these. A dry run has its own.
+
 import { createHostClient } from '../../../connect/api/host-client.ts'
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
+import { refuseOldHosts } from '../../../connect/nodes/refuse-old-hosts.ts'
 import type { ContainerSummary, Docker } from '../../../drivers/docker/client.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import type { Progress } from '../../../lib/terminal/progress.ts'
@@ -36,6 +38,7 @@ export const createRealMeans = (
     const node = await ensureHostNode(docker, context, progress, [...containers])
     const host = createHostClient(docker, node.Id, context.signal)
     const cluster = await awaitCluster(host)
+    refuseOldHosts(cluster.hosts)
     const outdated = describeOutdatedHosts(cluster.hosts, commandPrefix(context))
     if (outdated) {
       progress.done()

@@ -6,7 +6,7 @@ import { canAsk } from '../../streams/confirm.ts'
 import { type ComposeState, observeCompose } from '../../take-over/check-take-over.ts'
 import { type OtherHosts, observeOtherHosts } from '../../take-over/other-hosts.ts'
 import { observeVolumes, type VolumeFacts } from '../guards/check-volumes.ts'
-import { type NetworkFacts, observeNetworks } from '../guards/choose-networks.ts'
+import { type LocalNetwork, readLocalNetworks } from '../guards/choose-networks.ts'
 import { findOrphans } from '../orphans.ts'
 import { observeMissingVariables } from '../variables/missing-variables.ts'
 import type { MissingVariable } from '../variables/variable-sources.ts'
@@ -26,7 +26,7 @@ export type ObservedCluster = ObservedEngine &
     logins: readonly RememberedHost[] | undefined
     otherHosts: OtherHosts | undefined
     volumes: VolumeFacts
-    networks: NetworkFacts
+    networks: readonly LocalNetwork[]
     missingVariables: readonly MissingVariable[]
     /** The services that are no longer in the file, if the user can be asked about them. */
     askableOrphans: readonly string[]
@@ -60,7 +60,7 @@ export const observeCluster = async (
     logins,
     otherHosts: await observeOtherHosts(request, connection.host, context),
     volumes: await observeVolumes({ ...request, logins }, docker, readStored),
-    networks: await observeNetworks(narrowed, connection),
+    networks: await readLocalNetworks(docker, narrowed),
     missingVariables: await observeMissingVariables(request, readStored),
     askableOrphans: isAsking
       ? findOrphans(project, await readProjectServices(connection, project.name))

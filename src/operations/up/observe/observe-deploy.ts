@@ -7,7 +7,6 @@ import type { ProjectSettings } from '../../../spec/service/project-settings.ts'
 import { isJob } from '../../../spec/service/service-spec.ts'
 import type { ServiceView } from '../../../views/service-view.ts'
 import type { ClusterConnection } from '../../images/cluster-images.ts'
-import { withKnownSettings } from '../../legacy/up/old-node.ts'
 import type { ObservedMounts } from '../../mounts/judge-mounts.ts'
 import type { Specs } from '../adjust-specs.ts'
 import { chooseConverter } from '../guards/choose-networks.ts'
@@ -79,7 +78,7 @@ export const observeDeploy = async (
   const specSources = { project, options, drafts, mounts, deployed, backupJob, nonce: randomUUID() }
   const specs = toStoredSpecs(specSources, mounts.plans)
   const { ingress, problems } = toIngressRequest(before, specs)
-  const settings = withKnownSettings({ ...before.settings, ingress }, cluster)
+  const settings = { ...before.settings, ingress }
   const up = { ...before, cluster, specs, settings, removed }
   const routing = await observeRoutes(up, problems, host)
   const renewal = await observeRenewal(up, host)

@@ -2,7 +2,6 @@ import type { PostRoutes } from '../../../connect/api/routes.ts'
 import type { PlacementView } from '../../../views/placement-view.ts'
 import type { ServiceView } from '../../../views/service-view.ts'
 import type { ClusterConnection } from '../../images/cluster-images.ts'
-import { hasPreview } from '../../legacy/up/old-node.ts'
 
 export type UpPreview = PostRoutes[`/v1/projects/${string}/preview`]
 
@@ -15,7 +14,7 @@ export const readPreview = async (
   project: string,
   request: object = { services: {} },
 ): Promise<UpPreview | undefined> =>
-  hasPreview(cluster) ? host.post(`/v1/projects/${project}/preview`, request) : undefined
+  cluster === NO_CLUSTER ? undefined : host.post(`/v1/projects/${project}/preview`, request)
 
 export const readProjectServices = async (
   { host }: ClusterConnection,

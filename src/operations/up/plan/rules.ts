@@ -1,7 +1,6 @@
 // The guards of `up`. Each is a pure function of what was observed, and their order is that in which
 // the user sees warnings and questions. The first refusal ends the command.
 
-import { checkOldProxies } from '../../legacy/up/released-keys.ts'
 import { judgeMounts } from '../../mounts/judge-mounts.ts'
 import { checkTakeOver } from '../../take-over/check-take-over.ts'
 import { checkComposeOnOtherHosts } from '../../take-over/other-hosts.ts'
@@ -13,7 +12,7 @@ import { checkNetworks } from '../guards/choose-networks.ts'
 import { refuseCutCallers } from '../guards/cut-callers.ts'
 import { warnOfEmptyValues } from '../guards/empty-values.ts'
 import { warnOfFewMembers } from '../guards/few-members.ts'
-import { refuseNewerServiceKeys, refuseNewerSettings } from '../guards/newer-keys.ts'
+import { refuseNewerKeys } from '../guards/newer-keys.ts'
 import { refuseBypasses, warnOfPlainPorts } from '../guards/plain-ports.ts'
 import { refuseImpossibleRenewal } from '../guards/renew-volumes.ts'
 import { warnOfSkippedChanges } from '../guards/skipped-changes.ts'
@@ -44,8 +43,6 @@ export const judgeCluster = applyRules<ObservedCluster>([
   refuseMissingVolumes,
   refuseDuplicateVolumes,
   warnOfChangedVolumes,
-  checkOldProxies,
-  refuseNewerSettings,
   refuseMissingVariables,
   warnOfEmptyValues,
   checkNetworks,
@@ -56,7 +53,7 @@ export const judgeCluster = applyRules<ObservedCluster>([
 /** Before `up` sends a file or changes a service. */
 export const judgeDeploy = applyRules<ObservedUp>([
   judgeMounts,
-  refuseNewerServiceKeys,
+  refuseNewerKeys,
   refuseStaleVolumes,
   refuseBrokenRoutes,
   refuseBypasses,

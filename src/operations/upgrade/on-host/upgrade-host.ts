@@ -1,4 +1,5 @@
-// What the container `serfnode-upgrade` does on its host.
+// Gives a host's node another image. `upgrade` runs this in a container on the host, and `up` by itself.
+
 import { createHostClient } from '../../../connect/api/host-client.ts'
 import { requireHostNode } from '../../../connect/nodes/find-host.ts'
 import { readNodeIdentity } from '../../../connect/nodes/nodes.ts'
@@ -6,7 +7,7 @@ import type { ContainerInspect, ImageInspect } from '../../../drivers/docker/cli
 import { imageFingerprint } from '../../../drivers/docker/image-fingerprint.ts'
 import { describeError } from '../../../lib/errors.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
-import { restyle, warn } from '../../../lib/terminal/screen.ts'
+import { warn } from '../../../lib/terminal/screen.ts'
 import { deadlineSignal } from '../../../lib/time.ts'
 import { SERFNODE_IMAGE } from '../../base-image/base-image.ts'
 import { removeReplaced } from '../../base-image/build-base-image.ts'
@@ -15,12 +16,14 @@ import type { OperationContext } from '../../context.ts'
 import { findImageToDeploy } from '../../deploy/local-image.ts'
 import { withUndoLog } from '../../deploy/undo-log.ts'
 import { awaitCluster } from '../../hosts/await-cluster.ts'
-import { UPGRADE_TIMEOUT_MS } from '../../hosts/host-node.ts'
-import { preparePlaceholder } from '../../legacy/upgrade-placeholder.ts'
 import { assertNoDowngrade } from '../../replace-node/assert-no-downgrade.ts'
 import { withRecoveredNode } from '../../replace-node/recover-node.ts'
 import { replaceNode } from '../../replace-node/replace-node.ts'
-import { createNodeSession, type NodeSession } from '../../replace-node/session.ts'
+import {
+  createNodeSession,
+  type NodeSession,
+  UPGRADE_TIMEOUT_MS,
+} from '../../replace-node/session.ts'
 import { originalName, STAGED_IMAGE } from '../read-installation.ts'
 import { confirmReturn, listMovedReplicas } from './confirm-return.ts'
 import { prepareRouterRenewal } from './renew-router.ts'
@@ -35,9 +38,8 @@ export const upgradeHost = async (
   context: OperationContext,
 ): Promise<void> => {
   const docker = await context.docker()
-  // The command prints this container's log only afterwards.
-  const err = restyle(context.err, { hidesProgress: true })
-  const session = createNodeSession(docker, UPGRADE_TIMEOUT_MS, { ...context, err })
+  const { err } = context
+  const session = createNodeSession(docker, UPGRADE_TIMEOUT_MS, context)
   const { image } = await findImageToDeploy(docker, imageName)
   const name = originalName(await requireHostNode(docker, THIS_HOST))
   await withRecoveredNode({ name, image: image.Id }, session, async () => {
@@ -69,7 +71,8 @@ const replaceHostNode = async (
 ): Promise<void> => {
   const { docker, err, timeoutMs, signal } = session
   const clientOf = (id: string) => createHostClient(docker, id, deadlineSignal(timeoutMs, signal))
-  const before = await awaitCluster(clientOf(old.Id))
+  // A stopped node is replaced from its container and its volumes alone.
+  const before = old.State.Running && (await awaitCluster(clientOf(old.Id)))
   const oldImage = await docker.inspectImage(old.Image)
   const config = successorConfig(old, {
     nodeName: (await readNodeIdentity(docker, old.Id))?.name,
@@ -77,24 +80,20 @@ const replaceHostNode = async (
     to: imageFingerprint(image),
   })
   const confirm = async (id: string): Promise<void> => {
-    await confirmReturn(id, before, session)
+    if (before) await confirmReturn(id, before, session)
     await renewRouter()
-    const moved = listMovedReplicas(before, await clientOf(id).hosts()).join(', ')
+    const moved = before && listMovedReplicas(before, await clientOf(id).hosts()).join(', ')
     if (moved) warn(err, printable(`another host has taken over ${moved} meanwhile`))
   }
-  const ended = new AbortController()
-  const holding = (await preparePlaceholder(clientOf(old.Id), before))?.(ended.signal)
   try {
     const start = () => startSuccessor(docker, old, config)
     const node = { name: originalName(old), oldId: old.Id, requiresChildren: false }
-    await replaceNode({ ...node, order: 'stop-first', start, confirm }, session)
+    await replaceNode({ ...node, start, confirm }, session)
   } catch (error) {
-    await confirmReturn(old.Id, before, session).catch((cause: unknown) =>
-      warn(err, printable(`the old node is not back either: ${describeError(cause)}`)),
-    )
+    if (before)
+      await confirmReturn(old.Id, before, session).catch((cause: unknown) =>
+        warn(err, printable(`the old node is not back either: ${describeError(cause)}`)),
+      )
     throw error
-  } finally {
-    ended.abort()
-    await holding
   }
 }

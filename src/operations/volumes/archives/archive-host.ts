@@ -3,30 +3,9 @@
 import { randomBytes } from 'node:crypto'
 import { removeWithHelpers } from '../../../runtime/volumes/copies/copy-volumes.ts'
 import { toTransferId } from '../../../spec/service/volume-copies.ts'
-import type { VolumeSets } from '../../../spec/service/volume-sets.ts'
-import { requireVolumeFeature } from '../../legacy/volumes/refuse-old-hosts.ts'
-import {
-  findHostView,
-  type HostAccess,
-  openHostAccess,
-  type VolumeCluster,
-} from '../host-access.ts'
+import type { HostAccess } from '../host-access.ts'
 
 export const newTransferId = (): string => toTransferId(Date.now(), randomBytes(2).toString('hex'))
-
-export const assertKnowsSets = ({ placement }: VolumeCluster, host: string): void =>
-  requireVolumeFeature('sets', [findHostView(placement, host)])
-
-export const readVolumeSets = async (cluster: VolumeCluster): Promise<VolumeSets> => {
-  assertKnowsSets(cluster, cluster.placement.self)
-  return cluster.local.get('/v1/volumes/sets')
-}
-
-export const openSetHost = async (cluster: VolumeCluster, host: string): Promise<HostAccess> => {
-  const access = await openHostAccess(cluster, host)
-  assertKnowsSets(cluster, host)
-  return access
-}
 
 /** Once `ended` aborts or this process dies, the host deletes the copies of `id` that it has not imported. */
 export const leaseCopies = (access: HostAccess, id: string, ended: AbortSignal): void =>

@@ -1,4 +1,3 @@
-// The archive of a service or project: a manifest, and all its volumes as they were at one moment.
 import { isHostReachable } from '../../../connect/engine/host-engines.ts'
 import type { DockerVolume } from '../../../drivers/docker/client.ts'
 import { inspectVolumeIfExists } from '../../../drivers/docker/inspect.ts'
@@ -16,7 +15,6 @@ import type {
 } from '../../../spec/service/volume-sets.ts'
 import type { OperationContext } from '../../context.ts'
 import { type HostAccess, openHostAccess, type VolumeCluster } from '../host-access.ts'
-import { openSetHost, readVolumeSets } from './archive-host.ts'
 import {
   ARCHIVE_VERSION,
   type ArchivedSet,
@@ -105,17 +103,16 @@ const inspectSets = async (
 ) => {
   const [first = ''] = services
   const project = projectOfKey(first)
-  const all = await readVolumeSets(cluster)
+  const all = await cluster.local.get('/v1/volumes/sets')
   const selected = all.sets.filter((set) => set.services.some((key) => services.includes(key)))
   const concerned = [...services, ...selected.flatMap((set) => set.services)]
   assertNoneLost(cluster, concerned)
   const isConcerned = (key = '') =>
     concerned.includes(key) || (isWhole && isInProject(key, project))
   const omitted = all.omitted.filter(({ service }) => isConcerned(service))
-  // An older node does not say which omissions hold data.
-  const named: readonly UnsavedData[] =
-    all.unsaved ?? omitted.map((each) => ({ ...each, name: each.service }))
-  const unsaved = named.filter(({ service, owner }) => isConcerned(service) && !isConcerned(owner))
+  const unsaved: UnsavedData[] = (all.unsaved ?? []).filter(
+    ({ service, owner }) => isConcerned(service) && !isConcerned(owner),
+  )
   const omitVolume = (volume: DockerVolume, service: string): void => {
     const what = `the volume ${volume.Name}, which has a driver or driver_opts`
     if (omitted.some((each) => each.what === what)) return
@@ -126,7 +123,7 @@ const inspectSets = async (
   const sets: ArchivedSet[] = []
   for (const set of selected) {
     const source = sources.get(set.host) ?? {
-      access: await openSetHost(cluster, set.host),
+      access: await openHostAccess(cluster, set.host),
       volumes: [],
     }
     const { archived, others } = await inspectSet(source.access, set, all.architectures)

@@ -1,12 +1,6 @@
 import type { ApiBody } from '../../../api/schema/components.ts'
 import type { PlacementConstraint } from '../../../spec/service/service-spec.ts'
-import { importOnOldHost } from '../../legacy/volumes/single-import.ts'
-import {
-  findHostView,
-  type HostAccess,
-  openHostAccess,
-  type VolumeCluster,
-} from '../host-access.ts'
+import { type HostAccess, openHostAccess, type VolumeCluster } from '../host-access.ts'
 import { newTransferId } from './archive-host.ts'
 import type { RestoredVolume } from './plan-restore.ts'
 
@@ -31,12 +25,9 @@ export const openImportTarget = async (
   const access = await openHostAccess(cluster, host)
   const id = newTransferId()
   const set = volumes.map(({ name, service, anonymous }) => ({ name, service, anonymous }))
-  const submit: ImportTarget['submit'] = async (options) => {
-    const request = { id, volumes: set, constraints, ...options }
-    return (
-      (await importOnOldHost(findHostView(cluster.placement, host), access, request)) ??
-      access.connect(cluster.local.signal).post('/v1/volumes/import-set', request)
-    )
-  }
+  const submit: ImportTarget['submit'] = (options) =>
+    access
+      .connect(cluster.local.signal)
+      .post('/v1/volumes/import-set', { id, volumes: set, constraints, ...options })
   return { id, access, volumes, submit, expected: await submit({ dry_run: true }) }
 }

@@ -10,7 +10,6 @@ import type { PlacementView } from '../../../views/placement-view.ts'
 import { findProjectQuietly } from '../../containers/replicas.ts'
 import type { OperationContext } from '../../context.ts'
 import { findHostView, type VolumeCluster } from '../host-access.ts'
-import { assertKnowsSets, readVolumeSets } from './archive-host.ts'
 import { warnOfOmissions } from './export-sets.ts'
 import { type ImportTarget, openImportTarget } from './import-target.ts'
 import type { ArchiveManifest } from './manifest.ts'
@@ -22,7 +21,7 @@ export const placeSets = async (
   options: RestoreOptions,
   context: OperationContext,
 ): Promise<ImportTarget[]> => {
-  const { sets: existing, architectures } = await readVolumeSets(cluster)
+  const { sets: existing, architectures } = await cluster.local.get('/v1/volumes/sets')
   const project = options.project ?? (await findProjectQuietly({}, context))
   const sets = planRestore(manifest, existing, { ...options, project })
   const { err } = context
@@ -75,7 +74,6 @@ const chooseHost = async (
   const refusals = new Set<string>()
   for (const host of candidates) {
     try {
-      assertKnowsSets(cluster, host)
       return { host, target: await openImportTarget(cluster, host, set.volumes, set.constraints) }
     } catch (error) {
       if (candidates.length === 1 || cluster.local.signal.aborted) throw error

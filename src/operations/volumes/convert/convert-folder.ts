@@ -10,7 +10,6 @@ import {
   isSameFolder,
 } from '../../../spec/service/folder-conversion.ts'
 import type { StreamingContext } from '../../context.ts'
-import { requireVolumeFeature } from '../../legacy/volumes/refuse-old-hosts.ts'
 import { type ProjectOptions, requireProject } from '../../project/find-project.ts'
 import type { Consent } from '../../streams/confirm.ts'
 import { newTransferId } from '../archives/archive-host.ts'
@@ -99,7 +98,6 @@ const copyToVolume = async (
   consent: Consent,
   context: StreamingContext,
 ) => {
-  requireVolumeFeature('conversions', cluster.placement.hosts)
   const request = {
     id: newTransferId(),
     project: project.name,

@@ -22,7 +22,6 @@ import {
   toConvertStep,
 } from '../../../spec/service/folder-conversion.ts'
 import { isOneOffSpec } from '../../../spec/service/service-spec.ts'
-import { checkConversionSupport } from '../../legacy/custody/refuse-old-hosts.ts'
 import { type Obstacle, refusal } from '../refusals.ts'
 
 /** Throws SchedulerError. */
@@ -44,8 +43,7 @@ export const planConversion = (
   // Services that wait for the volume do not start for a second copy.
   const phase = earlier ? 'stopping' : 'copying'
   const plan: FolderConversion = { ...request, ...folder, phase, switched: [] }
-  const obstacle =
-    checkConversionSupport(state) ?? checkOtherProjects(view, plan) ?? checkName(state, plan)
+  const obstacle = checkOtherProjects(view, plan) ?? checkName(state, plan)
   if (obstacle) throw refuse(plan, obstacle)
   return plan
 }

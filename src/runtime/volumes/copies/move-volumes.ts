@@ -71,7 +71,6 @@ export const openVolumeMove = async (
       if (isLast) await assertNoWriter(local, volumes)
       for (const name of volumes) {
         const [from, to] = [volumePath(name), volumePath(incoming(name))]
-        // Hosts up to 1.9.4 ignore the size, and never report a large file.
         const answer = await pipeSteps([
           [source, 'changed', from, mode],
           [target, 'invalidate', to, share ? `${LARGE_FILE_BYTES}` : ''],

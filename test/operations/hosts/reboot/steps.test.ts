@@ -2,7 +2,6 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { REBOOT_LABELS, remainingRebootMs } from '../../../../src/spec/settings/reboot-labels.ts'
 import { type Call, failEachCall, runWatched, type Watch } from '../../../support/failing-calls.ts'
-import { capabilitiesOf } from '../../../support/host-versions.ts'
 import { GONE, LEFT } from '../placements.ts'
 import { createRebootingCluster, H1, refusing } from './rebooting-cluster.ts'
 
@@ -209,12 +208,7 @@ describe('a reboot changes nothing', () => {
     assert.match(await refusal(() => {}, { yes: false }), /h2, h1, h3 will be rebooted in turn/)
   })
 
-  test('beside a host that is too old, or if one cannot be rebooted', async () => {
-    const old = { capabilities: capabilitiesOf('1.1.0') }
-    assert.match(
-      await refusal(({ hosts }) => Object.assign(hosts.h2, { view: old })),
-      /h2 is too old/,
-    )
+  test('if a host cannot be rebooted', async () => {
     const unfit = { requireRebootable: refusing('no program') }
     assert.match(
       await refusal(({ actions }) => Object.assign(actions, unfit), H1),
@@ -232,7 +226,7 @@ describe('a reboot changes nothing', () => {
   })
 
   test('for a named host that has left, which the others do not wait for', async () => {
-    const left = { view: { ...LEFT, capabilities: capabilitiesOf('1.1.0') } }
+    const left = { view: LEFT }
     const leave = ({ hosts }: { hosts: { h2: object } }) => Object.assign(hosts.h2, left)
     assert.match(await refusal(leave, { hosts: ['h2'] }), /h2 has left the cluster/)
     assert.match(await refusal(leave, { dryRun: true }), /^1\. h1/)

@@ -160,24 +160,6 @@ describe('up with routes', () => {
     write('printed.yaml', await up(file, 'config'))
     assert.match(await up(PLAIN, 'up -f printed.yaml --dry-run'), /shop would not change/)
   })
-
-  test('warns of another old host, and tells an old node nothing of ingress', async (t) => {
-    const { up, refuses, host } = await openRoutedHost(t)
-    const old = { capabilities: CAPABILITIES.filter((name) => name !== 'ingress') }
-    host.placement['hosts'] = [hostView('h1', old)]
-    await up(PLAIN)
-    await refuses(
-      routed('web', 'a.test'),
-      /ingress, but the Serfnode on h1 is too old.*upgrade h1/s,
-    )
-    await refuses(PLAIN + DNS, /acme_dns, but the Serfnode on h1 is too old/)
-    assert.doesNotMatch(host.posts.join(), /"ingress"/)
-    host.placement['hosts'] = [hostView('h1', { capabilities: CAPABILITIES }), hostView('h2', old)]
-    assert.match(
-      await up(routed('web', 'a.test'), 'up --dry-run'),
-      /on h2 is too old to run the proxy/,
-    )
-  })
 })
 
 describe('up refuses with file and line', () => {

@@ -8,9 +8,7 @@ import { readManifest } from '../../../../src/operations/volumes/archives/set-ar
 import { createTarReader } from '../../../../src/operations/volumes/archives/tar-reader.ts'
 import { createCopyVolume } from '../../../../src/runtime/volumes/copies/copy-volumes.ts'
 import type { Omission } from '../../../../src/spec/service/volume-sets.ts'
-import { currentHost } from '../../../cli/stocked-cluster.ts'
 import { printing } from '../../../runtime/stocked-engine.ts'
-import { capabilitiesOf } from '../../../support/host-versions.ts'
 import { ID, openArchiveCluster } from './stocked-archives.ts'
 
 const manifestIn = async (archive: Buffer) =>
@@ -59,19 +57,14 @@ describe('the export of a project or service', () => {
     await refuses('volume export shop -o a.tar', /shop_data is gone from h1/)
   })
 
-  test('keeps the earlier archive if a host is too old, fails, or has lost its copy', async (t) => {
-    const { stock, refuses, view, routes, save, load, copies } = await openArchiveCluster(t)
+  test('keeps the earlier archive if a host fails, or has lost its copy', async (t) => {
+    const { stock, refuses, routes, save, load, copies } = await openArchiveCluster(t)
     await stock('h2', 'shop/db', 'shop_data')
     save('earlier')
     routes['/v1/volumes/snapshot-set'] = () => ({})
     await refuses('volume export shop -o a.tar', /the copy shop_data.export-\S+ is gone from h2/)
     routes['/v1/volumes/snapshot-set'] = () => Promise.reject(new Error('no space'))
     await refuses('volume export shop -o a.tar', /no space/)
-    view['hosts'] = [
-      currentHost('h1'),
-      currentHost('h2', { capabilities: capabilitiesOf('1.1.0') }),
-    ]
-    await refuses('volume export shop -o a.tar', /the Serfnode on h2 is too old/)
     assert.deepEqual([`${load()}`, copies()], ['earlier', []])
   })
 
@@ -171,12 +164,6 @@ describe('an export that would lack data', () => {
       /a.tar --without shop_cache --without shop_share\n/,
     )
     await succeed('volume export shop/db -o a.tar')
-  })
-
-  test('takes each omission for data if an older node does not say', async (t) => {
-    const { refuses, sets } = await lacking(t, {})
-    sets.unsaved = undefined
-    await refuses('volume export shop -o a.tar', /a.tar --without shop\/web\n/)
   })
 })
 

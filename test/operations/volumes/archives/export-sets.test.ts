@@ -13,9 +13,6 @@ const exportWith = (capabilities: string[], volumes: object[] = []) => {
   return exportSets({ placement, local } as never, ['shop/db'], { name: 'shop/db' }, {} as never)
 }
 
-test('the export of a service names a host that is too old for it', () =>
-  assert.rejects(exportWith([]), /the Serfnode on h1 is too old/))
-
 test('a service without a volume gives no archive', () =>
   assert.rejects(exportWith(capabilitiesOf('current')), /no volume to export/))
 

@@ -3,7 +3,6 @@ import { describe, type TestContext, test } from 'node:test'
 import { importArchive } from '../../../../src/operations/volumes/archives/import-archive.ts'
 import { originalLabels } from '../../../../src/runtime/volumes/copies/copy-volumes.ts'
 import { currentHost } from '../../../cli/stocked-cluster.ts'
-import { capabilitiesOf } from '../../../support/host-versions.ts'
 import { manifestOf, named, setOf } from './manifests.ts'
 import { archiveOf, ID, openArchiveCluster, tarOf } from './stocked-archives.ts'
 
@@ -107,20 +106,14 @@ describe('the import of a project', () => {
     assert.deepEqual(submitted(), [])
   })
 
-  test('takes another host if the first refuses or is too old, but not for a named one', async (t) => {
-    const { refuses, succeed, refuseIf, submitted, view } = await withProjectArchive(t)
+  test('takes another host if the first refuses, but not for a named one', async (t) => {
+    const { refuses, succeed, refuseIf, submitted } = await withProjectArchive(t)
     refuseIf(() => true)
     await refuses('volume import web a.tar', /h2 is drained.*h1 is drained.*add or label a host/s)
     refuseIf(({ self }) => self === 'h2')
     await refuses('volume import web a.tar --on h2', /h2 is drained\n$/)
     await succeed('volume import web a.tar')
-    refuseIf(() => false)
-    view['hosts'] = [
-      currentHost('h1'),
-      currentHost('h2', { capabilities: capabilitiesOf('1.1.0') }),
-    ]
-    await succeed('volume import web a.tar')
-    assert.deepEqual(submitted(), ['h1', 'h1'])
+    assert.deepEqual(submitted(), ['h1'])
   })
 
   test('warns of another processor, and of volumes that keep their newer data', async (t) => {
@@ -193,14 +186,6 @@ volumes: {data: {labels: {a: b}}, ext: {external: true}}`,
       await refuses(`volume import ${name} a.tar --yes`, /cannot be the name/)
     await refuses('volume import shop_data a.tar --yes --as trial', /--as is for/)
     assert.deepEqual(written, [])
-  })
-
-  test('works with a host that knows no sets', async (t) => {
-    const { stock, succeed, view, posts } = await withVolumeArchive(t)
-    await stock('h1', 'shop/db', 'shop_data')
-    view['hosts'] = [currentHost('h1', { capabilities: capabilitiesOf('1.1.0') })]
-    await succeed('volume import shop_data a.tar --yes')
-    assert.equal(posts.at(-1), 'h1 /v1/volumes/import')
   })
 
   test('says so if its services wait for another volume', async (t) => {

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { toServiceSpec } from '../../../../src/spec/compose/service-spec.ts'
-import { toLegacySpec } from '../../../../src/spec/legacy/shared-network-spec.ts'
 import { diffSpecs } from '../../../../src/spec/service/diff-specs.ts'
 import { parseServiceSpec } from '../../../../src/spec/service/schema.ts'
 import { findScalingObstacle } from '../../../../src/spec/service/service-spec.ts'
@@ -208,11 +207,5 @@ describe('a change to the networking of a service', () => {
   test('recreates nothing if it is to the subnet_pool', async () => {
     const pooled = await specOf('', 'x-serfnode: {subnet_pool: 10.1.0.0/16}')
     assert.equal(pooled.version, (await specOf('')).version)
-  })
-
-  test('is only one of networks when it leaves the legacy network', async () => {
-    const keys = 'ports: ["80:80"]'
-    const legacy = toLegacySpec(await projectOf(keys), 'web', INPUTS)
-    assert.deepEqual(diffSpecs(legacy, await specOf(keys)), ['networks'])
   })
 })
