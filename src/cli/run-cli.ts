@@ -14,8 +14,8 @@ import { withComposeGuard } from './compose-guard.ts'
 import { toExitCode } from './exit-code.ts'
 import { renderOverview } from './help/overview.ts'
 import { applyConfigFlag, extractEngineFlags } from './options/engine-flags.ts'
+import { translateLegacyFlags } from './options/flags-of-2015.ts'
 import { extractLateEngineFlags } from './options/late-engine-flags.ts'
-import { translateLegacyFlags } from './options/legacy-flags.ts'
 import { findPluginMetadata, withoutPluginName } from './plugin/plugin-line.ts'
 import {
   ALIASES,

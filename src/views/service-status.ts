@@ -26,8 +26,8 @@ import type { ClusterView } from '../scheduler/view.ts'
 import { formatSchedule } from '../spec/service/policies.ts'
 import { isSuspended } from '../spec/service/service-spec.ts'
 import type { ReasonCode } from '../spec/task/reason-code.ts'
-import { judgeProjectPorts, type LegacyPorts } from './legacy/project-ports.ts'
 import { explainBlockedUpdate } from './member-view.ts'
+import { judgeProjectPorts, type LegacyPorts } from './migrations/project-ports.ts'
 import type { ProjectServiceSchema } from './schema/service.ts'
 
 type ServiceStatus = Pick<

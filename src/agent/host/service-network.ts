@@ -12,7 +12,7 @@ import {
 } from '../../network/proxy/redirect.ts'
 import { LINK_RANGE } from '../../network/router/router-config.ts'
 import { pendingRoutes } from '../../network/topology/proxy-routes.ts'
-import { replaceOutdatedSubnet } from '../../runtime/legacy/subnet/outdated-subnet.ts'
+import { replaceOutdatedSubnet } from '../../runtime/migrations/subnet/outdated-subnet.ts'
 import { ensureHostNetwork, joinHostNetwork } from '../../runtime/replicas/host-network.ts'
 import { openHostStore } from '../../runtime/replicas/host-store.ts'
 import type { HostSubnet } from '../../runtime/replicas/service-addresses.ts'

@@ -27,7 +27,7 @@ import {
 } from '../../network/advertise/make-reachable.ts'
 import { NetworkError } from '../../network/errors.ts'
 import type { Settings } from '../../spec/types.ts'
-import { hasJoinedUnbound } from '../legacy/unbound-ports.ts'
+import { hasJoinedUnbound } from '../migrations/unbound-ports.ts'
 import type { LocalEngine } from '../node/local-node.ts'
 
 type AddressSettings = Pick<Settings, 'host' | 'serf_ip' | 'cluster_bind'>

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { createSerialQueue } from '../../lib/async.ts'
 import type { EndpointSource } from '../../network/endpoints/endpoint-view.ts'
-import type { LegacyService } from '../../network/legacy/proxied-replicas.ts'
+import type { LegacyService } from '../../network/migrations/proxied-replicas.ts'
 import type { HostServiceRoutes } from '../../network/proxy/haproxy-backends.ts'
 import { API_KEY, listApiNetworks, planApiRoute } from '../../network/topology/api-route.ts'
 import { assignExportAddresses } from '../../network/topology/export-addresses.ts'

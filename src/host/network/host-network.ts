@@ -2,7 +2,7 @@
 // topology the configuration of the router, the tunnel and the node's own proxy and DNS.
 
 import { isDeepStrictEqual } from 'node:util'
-import type { LegacyService } from '../../network/legacy/proxied-replicas.ts'
+import type { LegacyService } from '../../network/migrations/proxied-replicas.ts'
 import type { Router } from '../../network/router/router.ts'
 import type { RouterConfig, TunnelConfig } from '../../network/router/router-config.ts'
 import type { AddressesByKey } from '../../network/topology/assign-addresses.ts'

@@ -9,7 +9,7 @@ import {
   listLegacyCandidates,
   listMovingKeys,
   planMovingServices,
-} from '../legacy/proxied-replicas.ts'
+} from '../migrations/proxied-replicas.ts'
 import type { LinkAddresses } from './link-addresses.ts'
 import {
   type BackendCandidate,

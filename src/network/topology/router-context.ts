@@ -1,5 +1,5 @@
 // What `planRouter` must know about this host, besides the topology.
-import type { LegacyBackends } from '../legacy/proxied-replicas.ts'
+import type { LegacyBackends } from '../migrations/proxied-replicas.ts'
 import type { AddressesByKey } from './assign-addresses.ts'
 import type { LinkAddresses } from './link-addresses.ts'
 

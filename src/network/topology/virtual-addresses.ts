@@ -1,6 +1,6 @@
 import { serviceKeyOf } from '../../lib/replica-key.ts'
 import { INGRESS_NETWORK } from '../../spec/ingress/system-project.ts'
-import { findLegacyBackend } from '../legacy/proxied-replicas.ts'
+import { findLegacyBackend } from '../migrations/proxied-replicas.ts'
 import type { VirtualAddress } from '../router/router-config.ts'
 import { RELEASES, slotKey } from './export-addresses.ts'
 import type { RouterContext } from './router-context.ts'

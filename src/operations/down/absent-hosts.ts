@@ -6,7 +6,7 @@ import { CommandError } from '../../lib/command-error.ts'
 import { listCopies, listCopyNames } from '../../views/diagnosis/copy-notes.ts'
 import { listVolumes } from '../../views/diagnosis/custody-notes.ts'
 import type { HostView, PlacementView } from '../../views/placement-view.ts'
-import { hasUnknownVolumes } from '../legacy/host-removal.ts'
+import { hasUnknownVolumes } from '../migrations/unknown-volumes.ts'
 import { listCurrentVolumes } from '../volumes/current-volumes.ts'
 import { isInVolumeScope, type VolumeScope } from '../volumes/project-volumes.ts'
 

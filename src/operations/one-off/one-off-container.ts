@@ -17,7 +17,7 @@ import {
 import { namespaceOwners } from '../../spec/service/namespaces.ts'
 import { isOnlyInternal, type PublishedPort } from '../../spec/service/networking.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
-import { withSharedNetworkAliases } from '../legacy/one-off-aliases.ts'
+import { withSharedNetworkAliases } from '../migrations/one-off-aliases.ts'
 import { SLUG_LABEL } from './one-offs.ts'
 
 export type OneOff = {

@@ -62,7 +62,7 @@ export const chooseFolder = async (
       ),
     ),
   )
-  const { staysWithTarget } = await import('../legacy/linked-folder.ts')
+  const { staysWithTarget } = await import('../migrations/linked-folder.ts')
   return (await staysWithTarget({ link, target }, context)) ? context.cwd : folder
 }
 

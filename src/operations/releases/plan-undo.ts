@@ -4,7 +4,7 @@ import { CommandError } from '../../lib/command-error.ts'
 import type { DeployView, ReleaseView } from '../../views/release-view.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import { deployName, formatRelease, releaseName } from '../../views/text/release-id.ts'
-import { hasUnrecordedDeploy } from '../legacy/release-history.ts'
+import { hasUnrecordedDeploy } from '../migrations/unrecorded-deploys.ts'
 
 /** Of one project, the newest first. */
 export type ProjectHistory = {

@@ -5,7 +5,7 @@ import { dictionary, IntegerSchema, partlyChecked } from '../../lib/json-schemas
 import { MachineSchema } from '../../lib/machine.ts'
 import { readStateFile, STATE_FORMAT, salvageWhole, writeStateFile } from '../../lib/state-file.ts'
 import type { ExportAddresses } from '../../network/topology/router-context.ts'
-import { withProxyUse } from '../legacy/proxy-use.ts'
+import { withProxyUse } from '../migrations/proxy-use.ts'
 
 const HostStoreSchema = v.object({
   format: v.literal(STATE_FORMAT),

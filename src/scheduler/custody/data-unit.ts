@@ -5,7 +5,7 @@ import { listNamedVolumes, memberOfVolume, mountsNamedVolume } from '../../spec/
 import { isJob, type ServiceSpec } from '../../spec/service/service-spec.ts'
 import type { StandbyPolicy } from '../../spec/service/standby.ts'
 import { findGroups } from '../groups/namespace-groups.ts'
-import { findSpecProtection } from '../legacy/custody/spec-protection.ts'
+import { findSpecProtection } from '../migrations/spec-protection.ts'
 import type { ClusterState } from '../state.ts'
 import { findHolder, findOpenHandover } from './handovers.ts'
 import type { DataVolume, Protection } from './records.ts'

@@ -1,7 +1,7 @@
 import { replicaVersion } from '../../lib/replica-key.ts'
 import { matchRoute } from '../../spec/ingress/bypasses.ts'
 import { isGuarded, type Route } from '../../spec/ingress/routes.ts'
-import { knowsEarlierGuards } from '../legacy/open-services.ts'
+import { knowsEarlierGuards } from '../migrations/open-services.ts'
 import { listEarlierVersions, type RoutedState, type RoutedUpdate } from './earlier-ports.ts'
 import type { EarlierGuard, GuardedRoute } from './route-records.ts'
 

@@ -2,7 +2,7 @@
 // so the history is also right after edits by hosts that keep none.
 import type { Table } from '../../cluster/store/table.ts'
 import { isOneOffSpec, isSystemSpec } from '../../spec/service/service-spec.ts'
-import { inferReleases } from '../legacy/inferred-releases.ts'
+import { inferReleases } from '../migrations/inferred-releases.ts'
 import { serviceCodec } from '../records/kinds.ts'
 import { groupByService, type Slot } from '../slots.ts'
 import type { ClusterState, ServiceRecord } from '../state.ts'

@@ -1,6 +1,6 @@
 // A reason is a sentence for people. Decisions read the code beside it.
 
-import { parseLegacyReason } from '../legacy/reason-sentences.ts'
+import { parseLegacyReason } from '../migrations/reason-sentences.ts'
 import { HOST_FAULTS } from './host-fault.ts'
 
 /**

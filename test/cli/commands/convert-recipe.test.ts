@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, test } from 'node:test'
 import { listFiles } from '../../../src/lib/files.ts'
-import { warnOfCopiedRecipes } from '../../../src/operations/legacy/recipes/copied-recipes.ts'
+import { warnOfCopiedRecipes } from '../../../src/operations/migrations/recipes/copied-recipes.ts'
 import { writeCopiedRecipe } from '../../support/copied-recipe.ts'
 import { serfnode } from '../harness.ts'
 

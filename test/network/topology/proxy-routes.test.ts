@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { stableHash } from '../../../src/lib/hash.ts'
 import type { Backend } from '../../../src/network/endpoints/endpoint.ts'
-import type { LegacyService } from '../../../src/network/legacy/proxied-replicas.ts'
+import type { LegacyService } from '../../../src/network/migrations/proxied-replicas.ts'
 import { assignLinkAddresses } from '../../../src/network/topology/link-addresses.ts'
 import {
   listProxiedServices,

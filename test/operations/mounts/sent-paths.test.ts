@@ -3,7 +3,7 @@ import { chmodSync, existsSync, mkdirSync, realpathSync, statSync } from 'node:f
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { readServiceFiles } from '../../../src/operations/project/service-files.ts'
-import { closeManagedRoot } from '../../../src/runtime/legacy/close-managed-root.ts'
+import { closeManagedRoot } from '../../../src/runtime/migrations/close-managed-root.ts'
 import { copyVolumeName } from '../../../src/runtime/mounts/stored-copies.ts'
 import type { ServiceSpec } from '../../../src/spec/service/service-spec.ts'
 import { loadProject } from '../../spec/compose/load-project.ts'

@@ -1,5 +1,5 @@
 import { wakeOnDockerEvent } from '../../../drivers/docker/wake-on-event.ts'
-import { openHostLegacy } from '../../../host/legacy/legacy-network.ts'
+import { openHostLegacy } from '../../../host/migrations/legacy-network.ts'
 import { createHostNames } from '../../../host/network/host-names.ts'
 import { createHostNetwork } from '../../../host/network/host-network.ts'
 import { createHostOneOffs } from '../../../host/network/host-one-offs.ts'

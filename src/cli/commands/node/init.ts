@@ -16,7 +16,7 @@ import {
 import {
   type ConvertedRecipe,
   convertRecipe,
-} from '../../../operations/legacy/recipes/convert-recipe.ts'
+} from '../../../operations/migrations/recipes/convert-recipe.ts'
 import { chooseFolder } from '../../../operations/project/find-project.ts'
 import { serfnodeSchema } from '../../../spec/node-file/serfnode-yml.ts'
 import { argument, type CommandContext, defineCommand, option } from '../../command.ts'

@@ -8,7 +8,7 @@ import { findNewestCopy, listCopies } from '../../../views/diagnosis/copy-notes.
 import { isHostReporting } from '../../../views/diagnosis/replica-diagnosis.ts'
 import type { HostView, PlacementView, ReplicaView } from '../../../views/placement-view.ts'
 import type { VolumeView } from '../../../views/volume-view.ts'
-import { listServicesWithUnknownData } from '../../legacy/host-removal.ts'
+import { listServicesWithUnknownData } from '../../migrations/unknown-volumes.ts'
 import { listCurrentVolumes } from '../../volumes/current-volumes.ts'
 import {
   type ClusterFacts,

@@ -88,7 +88,7 @@ export const observeDeploy = async (
   )
   const cutCallers =
     open.length > 0
-      ? await (await import('../../legacy/up/open-services.ts')).observeCallers(
+      ? await (await import('../../migrations/open-services.ts')).observeCallers(
           project.name,
           open,
           connection,

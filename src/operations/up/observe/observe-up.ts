@@ -23,7 +23,7 @@ export const observeUp = async (
   const docker = await context.docker()
   const progress = createProgress(context.err)
   if (Object.values(project.services).some((each) => each.build && each['x-serfnode']?.members)) {
-    const { warnOfCopiedRecipes } = await import('../../legacy/recipes/copied-recipes.ts')
+    const { warnOfCopiedRecipes } = await import('../../migrations/recipes/copied-recipes.ts')
     await confirmVerdicts(warnOfCopiedRecipes(project, context.cwd), { progress, context })
   }
   const means = options.dryRun

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { translateLegacyFlags } from '../../../src/cli/options/legacy-flags.ts'
+import { translateLegacyFlags } from '../../../src/cli/options/flags-of-2015.ts'
 import { serfnode } from '../harness.ts'
 
 describe('the flags of 2015', () => {

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { ContainerSummary } from '../../../../src/drivers/docker/client.ts'
 import { LABEL } from '../../../../src/runtime/labels.ts'
-import { migrateHostNetwork } from '../../../../src/runtime/legacy/subnet/migrate.ts'
-import { OUTDATED_SUBNET } from '../../../../src/runtime/legacy/subnet/outdated-subnet.ts'
+import { migrateHostNetwork } from '../../../../src/runtime/migrations/subnet/migrate.ts'
+import { OUTDATED_SUBNET } from '../../../../src/runtime/migrations/subnet/outdated-subnet.ts'
 import {
   ensureHostNetwork,
   readEngineHostId,

@@ -1,6 +1,6 @@
 // Up to 1.0.0, for running hosts and stored data. What the node's proxy serves on the legacy network.
 import { toServiceKey } from '../../../lib/replica-key.ts'
-import type { LegacyService } from '../../../network/legacy/proxied-replicas.ts'
+import type { LegacyService } from '../../../network/migrations/proxied-replicas.ts'
 import type { BackendCandidate } from '../../../network/topology/proxy-backends.ts'
 import type { HostAssignments } from '../../replicas/assignments.ts'
 import type { ObservedReplicas } from '../../replicas/observed-replicas.ts'

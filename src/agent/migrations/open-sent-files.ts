@@ -2,7 +2,7 @@
 import type { Docker } from '../../drivers/docker/client.ts'
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
-import { closeManagedRoot } from '../../runtime/legacy/close-managed-root.ts'
+import { closeManagedRoot } from '../../runtime/migrations/close-managed-root.ts'
 import { MANAGED_ROOT } from '../../runtime/mounts/managed-root.ts'
 
 export const closeSentFiles = (docker: Docker, log: Logger, signal: AbortSignal): Promise<void> =>

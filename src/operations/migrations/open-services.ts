@@ -1,14 +1,14 @@
 // Up to 1.18.0, for stored data. Finds out who calls the services that are still open to all.
 
-import { toHostEngines } from '../../../connect/engine/cluster-engines.ts'
-import { inspectIfExists } from '../../../drivers/docker/inspect.ts'
-import { NODES } from '../../../lib/replica-key.ts'
-import { deadlineSignal } from '../../../lib/time.ts'
-import { ROUTER_NAME } from '../../../network/router/router-container.ts'
-import { execInRouter } from '../../../network/router/router-exec.ts'
-import { INGRESS_PROJECT } from '../../../spec/ingress/system-project.ts'
-import type { ClusterConnection } from '../../images/cluster-images.ts'
-import type { CutCallers } from '../../up/guards/cut-callers.ts'
+import { toHostEngines } from '../../connect/engine/cluster-engines.ts'
+import { inspectIfExists } from '../../drivers/docker/inspect.ts'
+import { NODES } from '../../lib/replica-key.ts'
+import { deadlineSignal } from '../../lib/time.ts'
+import { ROUTER_NAME } from '../../network/router/router-container.ts'
+import { execInRouter } from '../../network/router/router-exec.ts'
+import { INGRESS_PROJECT } from '../../spec/ingress/system-project.ts'
+import type { ClusterConnection } from '../images/cluster-images.ts'
+import type { CutCallers } from '../up/guards/cut-callers.ts'
 
 type OpenService = { name: string; callers?: readonly string[] | undefined }
 
