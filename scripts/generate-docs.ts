@@ -1,11 +1,11 @@
 import { writeFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
-import { cliReferencePages } from '../src/cli/help/reference-pages.ts'
-import { composeSchema } from '../src/spec/compose/extension-reference/compose-schema.ts'
-import { extensionPage } from '../src/spec/compose/extension-reference/extension-page.ts'
-import { composeKeysPage } from '../src/spec/compose/reference-page.ts'
-import { settingsPage } from '../src/spec/node-file/reference-page.ts'
 import { serfnodeSchema } from '../src/spec/node-file/serfnode-yml.ts'
+import { cliReferencePages } from './docs/commands/command-pages.ts'
+import { composeKeysPage } from './docs/compose-keys-page.ts'
+import { composeSchema } from './docs/extension/compose-schema.ts'
+import { extensionPage } from './docs/extension/extension-page.ts'
+import { settingsPage } from './docs/serfnode-yml-page.ts'
 
 // Awaited here because commands are loaded on demand.
 const cliPages = Object.entries(await cliReferencePages())

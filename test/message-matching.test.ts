@@ -13,8 +13,7 @@ const MATCHING = new RegExp(
 /** By path or its start: whose messages are read there. */
 const READERS = {
   'drivers/': 'Docker, Serf, ssh, lego and certificate authorities',
-  'spec/legacy/': 'older versions',
-  'connect/legacy/': 'older nodes',
+  'spec/migrations/': 'stored sentences',
   'spec/yaml/syntax-errors.ts': 'the YAML parser',
   'cluster/rpc/errors.ts': 'OpenSSL',
   'runtime/volumes/copies/workspace.ts': 'rsync',

@@ -1,4 +1,4 @@
-// Up to 1.9.4, for stored data. Such a command left the folders that it sent open to the host's users.
+// Up to 1.9.4. Such a command left the folders that it sent open to the host's users.
 import type { Docker } from '../../drivers/docker/client.ts'
 import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'

@@ -1,4 +1,4 @@
-// Up to 1.1.0, for stored data. Such a host has its cluster ports open at all addresses. Its peers may
+// Up to 1.1.0. Such a host has its cluster ports open at all addresses. Its peers may
 // use any of them, so an upgrade leaves them open.
 import { readPeers } from '../../cluster/partition/peers-file.ts'
 import type { Docker } from '../../drivers/docker/client.ts'

@@ -1,9 +1,9 @@
-// Up to 1.0.0, for running hosts and stored data. Connects the legacy network to the pass of a host.
+// Up to 1.0.0. Connects the legacy network to the pass of a host.
 // Until a service needs it, its code is not loaded and nothing is done.
 import type { LegacyService } from '../../network/migrations/proxied-replicas.ts'
-import { hasLegacyVersion } from '../../runtime/migrations/shared-network/legacy-version.ts'
-import { type LegacyPath, loadLegacyPath } from '../../runtime/migrations/shared-network/load.ts'
-import type { ProjectPorts } from '../../runtime/migrations/shared-network/port-publisher.ts'
+import { hasLegacyVersion } from '../../runtime/migrations/network/legacy-version.ts'
+import { type LegacyPath, loadLegacyPath } from '../../runtime/migrations/network/load.ts'
+import type { ProjectPorts } from '../../runtime/migrations/network/port-publisher.ts'
 import type { HostAssignments } from '../../runtime/replicas/assignments.ts'
 import type { ObservedReplicas } from '../../runtime/replicas/observed-replicas.ts'
 import type { ClusterState, HostFacts } from '../../scheduler/state.ts'

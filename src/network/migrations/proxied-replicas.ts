@@ -1,4 +1,4 @@
-// Up to 1.0.0, for running hosts and stored data. The node's proxy serves the replicas on the legacy
+// Up to 1.0.0. The node's proxy serves the replicas on the legacy
 // network. While a service moves to Compose networks it has both kinds, and each must reach the other.
 import { stableHash } from '../../lib/hash.ts'
 import { serviceKeyOf } from '../../lib/replica-key.ts'

@@ -1,4 +1,4 @@
-// Up to 1.1.0, for stored data. Behind a symlink, a project's name and `../x` followed the link's target,
+// Up to 1.1.0. Behind a symlink, a project's name and `../x` followed the link's target,
 // and not its path as in Compose. A project that has data under the target's name or paths stays with those.
 
 import { existsSync } from 'node:fs'

@@ -1,7 +1,7 @@
-// Up to 1.0.0, for running hosts and stored data. Their services share one network, where a one-off
+// Up to 1.0.0. Their services share one network, where a one-off
 // container gets the names of its service as aliases.
 import type { ContainerCreate } from '../../drivers/docker/container-types.ts'
-import { legacyAliases } from '../../runtime/migrations/shared-network/legacy-container.ts'
+import { legacyAliases } from '../../runtime/migrations/network/legacy-container.ts'
 import { REPLICA_NETWORK } from '../../runtime/replicas/replica-network.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 

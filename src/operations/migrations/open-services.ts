@@ -1,4 +1,4 @@
-// Up to 1.18.0, for stored data. Finds out who calls the services that are still open to all.
+// Up to 1.18.0. Finds out who calls the services that are still open to all.
 
 import { toHostEngines } from '../../connect/engine/cluster-engines.ts'
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'

@@ -1,4 +1,4 @@
-// Up to 1.9.4, for stored data. `up` left the folder of sent data open to the server's users.
+// Up to 1.9.4. `up` left the folder of sent data open to the server's users.
 import type { Docker } from '../../drivers/docker/client.ts'
 import { embedScript } from '../../lib/embed-script.ts'
 import { hasPath } from '../mounts/existing-paths.ts'

@@ -1,4 +1,4 @@
-// Up to 1.0.0, for stored data. Such a host saves no `usesProxy`, and runs the proxy for every address.
+// Up to 1.0.0. Such a host saves no `usesProxy`, and runs the proxy for every address.
 
 export const withProxyUse = <Saved extends { addresses: object; usesProxy?: boolean | undefined }>(
   saved: Saved,

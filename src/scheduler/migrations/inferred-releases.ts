@@ -1,4 +1,4 @@
-// Up to 1.0.0, for running hosts and stored data. Such a host deploys without recording a release.
+// Up to 1.0.0. Such a host deploys without recording a release.
 import * as v from 'valibot'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import { findLineage, findSpec, historyOf } from '../releases/lineage.ts'

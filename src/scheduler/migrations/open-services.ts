@@ -1,4 +1,4 @@
-// Up to 1.18.0, for stored data. A service on its project's default network is open to all, until its next `up`.
+// Up to 1.18.0. A service on its project's default network is open to all, until its next `up`.
 
 import { projectOfKey, splitServiceKey } from '../../lib/replica-key.ts'
 import { mentions } from '../../spec/service/reachable-from.ts'

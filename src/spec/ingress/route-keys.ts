@@ -3,7 +3,7 @@
 import * as v from 'valibot'
 import { stableHash } from '../../lib/hash.ts'
 import { readonlyArray } from '../../lib/json-schemas.ts'
-import type { KeyDoc } from '../compose/extension-reference/key-doc.ts'
+import type { KeyDoc } from '../compose/key-doc.ts'
 import { setOf, text } from '../keys/value-parsers.ts'
 import { boolean } from '../yaml/scalars.ts'
 import type { ValueParser } from '../yaml/value-parser.ts'

@@ -1,7 +1,7 @@
-// Up to 1.0.0, for running hosts and stored data. On the legacy network, one container publishes the
+// Up to 1.0.0. On the legacy network, one container publishes the
 // ports of a whole project, and hosts report them under the project's name.
 import { projectOfKey } from '../../lib/replica-key.ts'
-import type { ProjectPorts } from '../../runtime/migrations/shared-network/port-publisher.ts'
+import type { ProjectPorts } from '../../runtime/migrations/network/port-publisher.ts'
 import type { HostRecord } from '../../scheduler/state.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 

@@ -146,6 +146,7 @@ describe('in a partition', () => {
       test(`a service stays stopped if ${key} is removed ${when}`, async () => {
         const sim = await simulateCustody({ db: failing })
         const heal = sim.inject('partition', 'h1')
+        await sim.run(delayMs)
         await up(sim, { db })
         await sim.until(() => sim.where('db').includes('h2'), 150_000)
         assert.match(blockOf(sim, 'h1'), /may take over.*volume accept data/)
@@ -156,7 +157,6 @@ describe('in a partition', () => {
   test('a service goes on once the host of its copy has heard that failover is removed', async () => {
     const sim = await simulateCustody({ db: failing })
     await up(sim, { db: copied })
-    await sim.run(delayMs)
     sim.inject('partition', 'h1')
     await sim.run(FAILOVER.after + 20_000)
     assert.deepEqual([sim.where('db'), sim.starts.length], [['h1'], 1])

@@ -1,4 +1,4 @@
-// Up to 1.18.0, for stored data. Reduces a recipe's copied compose.yaml to what its owner has set.
+// Up to 1.18.0. Reduces a recipe's copied compose.yaml to what its owner has set.
 
 import { isDeepStrictEqual } from 'node:util'
 import { type Document, isMap, isNode, parseDocument, Scalar, type Tags, type YAMLMap } from 'yaml'

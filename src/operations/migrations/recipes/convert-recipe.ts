@@ -1,4 +1,4 @@
-// Up to 1.18.0, for stored data. Converts the folder into which `init` copied a whole recipe.
+// Up to 1.18.0. Converts the folder into which `init` copied a whole recipe.
 // Replacing compose.yaml is the one step that changes what `up` does. Old files are moved, never deleted.
 
 import { createHash } from 'node:crypto'

@@ -1,4 +1,4 @@
-// Up to 1.18.0, for stored data. `init` copied a recipe's programs into the project, where no fix reaches them.
+// Up to 1.18.0. `init` copied a recipe's programs into the project, where no fix reaches them.
 
 import { existsSync } from 'node:fs'
 import { join, relative } from 'node:path'

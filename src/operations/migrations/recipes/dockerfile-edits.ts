@@ -1,4 +1,4 @@
-// Up to 1.18.0, for stored data. Owners chose versions and packages by editing a recipe's Dockerfile.
+// Up to 1.18.0. Owners chose versions and packages by editing a recipe's Dockerfile.
 
 /** `args` are for the service db. */
 export type DockerfileEdits = { args: Record<string, string>; lost: string[] }

@@ -1,3 +1,4 @@
+// The archive of a service or project: a manifest, and all its volumes as they were at one moment.
 import { isHostReachable } from '../../../connect/engine/host-engines.ts'
 import type { DockerVolume } from '../../../drivers/docker/client.ts'
 import { inspectVolumeIfExists } from '../../../drivers/docker/inspect.ts'

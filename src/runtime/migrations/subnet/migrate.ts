@@ -1,4 +1,4 @@
-// Up to 1.1.0, for stored data. Replaces a network `serfnode` that has the outdated subnet. Each step
+// Up to 1.1.0. Replaces a network `serfnode` that has the outdated subnet. Each step
 // follows from what the engine has, so the next agent continues the work of one that was killed.
 
 import type { ContainerSummary, Docker } from '../../../drivers/docker/client.ts'

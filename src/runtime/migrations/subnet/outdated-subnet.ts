@@ -1,4 +1,4 @@
-// Up to 1.1.0, for stored data. That version gave the network `serfnode` a subnet which firewall rules
+// Up to 1.1.0. That version gave the network `serfnode` a subnet which firewall rules
 // for private addresses do not match. The code that replaces it is loaded only on such a host.
 import type { Docker } from '../../../drivers/docker/client.ts'
 import type { HostSubnet } from '../../replicas/service-addresses.ts'

@@ -1,4 +1,4 @@
-// Up to 1.1.0, for stored data. Decides whether the network `serfnode` can be replaced now, and what
+// Up to 1.1.0. Decides whether the network `serfnode` can be replaced now, and what
 // becomes of its containers. Pure.
 
 import type { ContainerSummary } from '../../../drivers/docker/container-types.ts'

@@ -1,4 +1,4 @@
-// Up to 1.0.0, for running hosts and stored data. The settings of a container on the legacy network.
+// Up to 1.0.0. The settings of a container on the legacy network.
 
 import type { ContainerCreate, HostConfig } from '../../../drivers/docker/container-types.ts'
 import type { ServiceSpec } from '../../../spec/service/service-spec.ts'

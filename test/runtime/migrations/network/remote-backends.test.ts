@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { ContainerEndpoint } from '../../../../src/network/topology/topology.ts'
-import type { ServiceVersions } from '../../../../src/runtime/migrations/shared-network/legacy-version.ts'
-import { findRemoteBackends } from '../../../../src/runtime/migrations/shared-network/remote-backends.ts'
+import type { ServiceVersions } from '../../../../src/runtime/migrations/network/legacy-version.ts'
+import { findRemoteBackends } from '../../../../src/runtime/migrations/network/remote-backends.ts'
 import type { ReplicaReport } from '../../../../src/runtime/replicas/replica-report.ts'
 import type { ServiceSpec } from '../../../../src/spec/service/service-spec.ts'
 

@@ -1,7 +1,7 @@
 // The pages of the command reference: one for each group of `--help`, and one for `serfnode compose`.
 
-import { COMPOSE_COMMANDS } from '../compose/registry.ts'
-import { HELP_GROUPS } from './groups.ts'
+import { COMPOSE_COMMANDS } from '../../../src/cli/compose/registry.ts'
+import { HELP_GROUPS } from '../../../src/cli/help/groups.ts'
 
 export type ReferenceGroup = {
   /** In docs/reference. */

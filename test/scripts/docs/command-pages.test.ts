@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { globalOptions } from '../../src/cli/compose/global-options.ts'
-import { cliReferencePages } from '../../src/cli/help/reference-pages.ts'
-import { ALIASES, COMMANDS } from '../../src/cli/registry.ts'
+import { cliReferencePages } from '../../../scripts/docs/commands/command-pages.ts'
+import { globalOptions } from '../../../src/cli/compose/global-options.ts'
+import { ALIASES, COMMANDS } from '../../../src/cli/registry.ts'
 
 const pages = await cliReferencePages()
 const allText = Object.values(pages).join('\n')

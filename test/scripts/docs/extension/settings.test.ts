@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { parse, parseDocument } from 'yaml'
-import { LEGO_IMAGE } from '../../../../src/runtime/ingress/lego.ts'
 import {
   listExtensionLocations,
   listSettings,
   SETTING_DOCS,
-} from '../../../../src/spec/compose/extension-reference/settings.ts'
+} from '../../../../scripts/docs/extension/settings.ts'
+import { LEGO_IMAGE } from '../../../../src/runtime/ingress/lego.ts'
 import type { ParseContext } from '../../../../src/spec/compose/parse/context.ts'
 import { resourceParsers } from '../../../../src/spec/compose/parse/resources.ts'
 import { toAlertSettings } from '../../../../src/spec/compose/policies.ts'
 import { toSpecsWithoutPaths } from '../../../policies/risks/compose-specs.ts'
-import { loadProject } from '../load-project.ts'
+import { loadProject } from '../../../spec/compose/load-project.ts'
 import { isValidFile, listYamlBlocks, read } from './judges.ts'
 
 const env = {

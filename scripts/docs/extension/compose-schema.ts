@@ -1,7 +1,7 @@
 // The schemas of the parsers describe a merged file after interpolation. An editor sees one file as
 // it is written, so this widens them.
 
-import { BOOLEANS } from '../../yaml/scalars.ts'
+import { BOOLEANS } from '../../../src/spec/yaml/scalars.ts'
 import {
   type Key,
   listAlternatives,

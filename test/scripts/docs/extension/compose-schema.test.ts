@@ -8,11 +8,11 @@ import { parse, parseAllDocuments } from 'yaml'
 import {
   listExtensionLocations,
   listSettings,
-} from '../../../../src/spec/compose/extension-reference/settings.ts'
+} from '../../../../scripts/docs/extension/settings.ts'
 import { ROUTE_KEY_LIST } from '../../../../src/spec/ingress/route-keys.ts'
 import { ALERT_FORMATS } from '../../../../src/spec/service/policies.ts'
+import { ROUTE_SAMPLES } from '../../../spec/ingress/route-samples.ts'
 import { ROOT } from '../../../support/docs.ts'
-import { ROUTE_SAMPLES } from '../../ingress/route-samples.ts'
 import { isValidFile, listYamlBlocks, parserTakes, read, schemaTakes } from './judges.ts'
 
 const RECEIVERS = ALERT_FORMATS.map((kind) => `${kind}: https://example.com/a`)

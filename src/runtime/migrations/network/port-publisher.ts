@@ -1,4 +1,4 @@
-// Up to 1.0.0, for running hosts and stored data. The published ports of the legacy network.
+// Up to 1.0.0. The published ports of the legacy network.
 import type { PortMap } from '../../../drivers/docker/container-types.ts'
 import { forwardingHelperConfig } from '../../../drivers/docker/helpers/helper-config.ts'
 import { stableHash } from '../../../lib/hash.ts'

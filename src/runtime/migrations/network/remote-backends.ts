@@ -1,4 +1,4 @@
-// Up to 1.0.0, for running hosts and stored data. The legacy replicas of other hosts.
+// Up to 1.0.0. The legacy replicas of other hosts.
 import { replicaService } from '../../../lib/replica-key.ts'
 import type { ContainerEndpoint } from '../../../network/topology/topology.ts'
 import type { ReplicaReport } from '../../replicas/replica-report.ts'

@@ -1,5 +1,5 @@
-import { ignored, partial, rejected, SUPPORTED, type Support } from '../keys/key.ts'
-import { supportRows } from '../keys/table.ts'
+import { ignored, partial, rejected, SUPPORTED, type Support } from '../../src/spec/keys/key.ts'
+import { supportRows } from '../../src/spec/keys/table.ts'
 
 type Row = { path: string; support: Support }
 

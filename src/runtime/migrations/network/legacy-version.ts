@@ -1,4 +1,4 @@
-// Up to 1.0.0, for running hosts and stored data. Which services need the legacy network.
+// Up to 1.0.0. Which services need the legacy network.
 import type { ServiceSpec } from '../../../spec/service/service-spec.ts'
 
 export type ServiceVersions = {

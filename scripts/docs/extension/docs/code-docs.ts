@@ -1,5 +1,5 @@
-import { MAX_PROJECT_HANDLERS } from '../../../service/project-handlers.ts'
-import type { SettingDocs } from '../key-doc.ts'
+import type { SettingDocs } from '../../../../src/spec/compose/key-doc.ts'
+import { MAX_PROJECT_HANDLERS } from '../../../../src/spec/service/project-handlers.ts'
 
 const guide = ['Cluster-aware apps', 'deploy/cluster-aware-apps.md'] as const
 

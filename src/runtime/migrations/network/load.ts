@@ -1,4 +1,4 @@
-// Up to 1.0.0, for running hosts and stored data. A spec without `networking` is legacy: its replicas
+// Up to 1.0.0. A spec without `networking` is legacy: its replicas
 // share one bridge, and the node's proxy carries their connections. Most clusters have none, so the
 // code that runs them is loaded on demand.
 

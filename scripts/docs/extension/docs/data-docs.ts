@@ -1,4 +1,4 @@
-import type { SettingDocs } from '../key-doc.ts'
+import type { SettingDocs } from '../../../../src/spec/compose/key-doc.ts'
 
 export const DATA_DOCS: SettingDocs = {
   backup: {

@@ -1,5 +1,5 @@
-import { ROUTE_KEY_LIST } from '../../../ingress/route-keys.ts'
-import type { SettingDocs } from '../key-doc.ts'
+import type { SettingDocs } from '../../../../src/spec/compose/key-doc.ts'
+import { ROUTE_KEY_LIST } from '../../../../src/spec/ingress/route-keys.ts'
 
 export const INGRESS_DOCS: SettingDocs = {
   ingress: {

@@ -1,9 +1,9 @@
-import { linkPages } from '../../lib/link-pages.ts'
-import { childKeys } from '../keys/table.ts'
-import type { Setting } from '../settings/setting.ts'
-import { settingList } from '../settings/settings.ts'
-import { formatDefault } from '../settings/settings-help.ts'
-import { handlerKeys } from './handlers.ts'
+import { childKeys } from '../../src/spec/keys/table.ts'
+import { handlerKeys } from '../../src/spec/node-file/handlers.ts'
+import type { Setting } from '../../src/spec/settings/setting.ts'
+import { settingList } from '../../src/spec/settings/settings.ts'
+import { formatDefault } from '../../src/spec/settings/settings-help.ts'
+import { linkPages } from './link-pages.ts'
 
 /** Renders docs/reference/serfnode-yml.md from the key tables. A test fails if the file differs. */
 export const settingsPage = (): string =>

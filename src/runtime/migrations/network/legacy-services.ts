@@ -1,4 +1,4 @@
-// Up to 1.0.0, for running hosts and stored data. What the node's proxy serves on the legacy network.
+// Up to 1.0.0. What the node's proxy serves on the legacy network.
 import { toServiceKey } from '../../../lib/replica-key.ts'
 import type { LegacyService } from '../../../network/migrations/proxied-replicas.ts'
 import type { BackendCandidate } from '../../../network/topology/proxy-backends.ts'
