@@ -1,7 +1,7 @@
 // Deploys a project on simulated hosts, and asks the rules of `move` which services could leave theirs.
 import { readFile } from 'node:fs/promises'
 import { splitServiceKey } from '../../src/lib/replica-key.ts'
-import type { Specs } from '../../src/operations/up/adjust-specs.ts'
+import type { Specs } from '../../src/operations/up/specs.ts'
 import { checkMovable, checkTarget } from '../../src/policies/custody/check-target.ts'
 import { listDriverVolumes } from '../../src/policies/risks/data-causes.ts'
 import { findRisks } from '../../src/policies/risks/find-risks.ts'

@@ -9,7 +9,7 @@ import {
 import { withProjectFiles } from '../../operations/project/project-files.ts'
 import { findShellFolder } from '../../operations/project/shell-folder.ts'
 import { warnOfSkippedCommand } from '../../operations/project/skipped-env-command.ts'
-import { checkProject } from '../../operations/up/checks.ts'
+import { checkProject } from '../../operations/up/request.ts'
 import { asMapping, type ComposeMapping } from '../../spec/compose/compose-value.ts'
 import type { LoadedProject, ProjectSelection } from '../../spec/compose/load/open-project.ts'
 import { readRawModel } from '../../spec/compose/load/raw-model.ts'

@@ -9,9 +9,12 @@ import {
   warnOfSkippedCommand,
   withPlaceholderSecrets,
 } from '../../operations/project/skipped-env-command.ts'
-import type { UpOptions } from '../../operations/up/options.ts'
-import { describePlan, listPlanNotes } from '../../operations/up/plan/describe-plan.ts'
-import { listPlannedChanges } from '../../operations/up/plan/planned-changes.ts'
+import {
+  describePlan,
+  listPlanNotes,
+  listPlannedChanges,
+} from '../../operations/up/describe-changes.ts'
+import type { UpOptions } from '../../operations/up/request.ts'
 import { agreeOnPlan } from '../../operations/up/up-project.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { CommandContext } from '../command.ts'

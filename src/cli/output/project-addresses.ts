@@ -1,6 +1,6 @@
 import { publishedAddresses } from '../../operations/project/outcome.ts'
-import { listUrlLines } from '../../operations/up/execute/confirm-urls.ts'
-import type { CheckedUrl } from '../../operations/up/routes/check-urls.ts'
+import type { CheckedUrl } from '../../operations/routes/check-urls.ts'
+import { listUrlLines } from '../../operations/routes/confirm-urls.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 
 /** Routes come first, or a plain HTTP port would look like the site's address. */

@@ -10,7 +10,7 @@ import {
   ServiceSpecSchema,
 } from '../../spec/service/service-spec.ts'
 import { withDependencies } from '../lifecycle/service-graph.ts'
-import type { Specs } from '../up/adjust-specs.ts'
+import type { Specs } from '../up/specs.ts'
 
 const PREFIX = 'service/'
 

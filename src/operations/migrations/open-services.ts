@@ -8,7 +8,7 @@ import { ROUTER_NAME } from '../../network/router/router-container.ts'
 import { execInRouter } from '../../network/router/router-exec.ts'
 import { INGRESS_PROJECT } from '../../spec/ingress/system-project.ts'
 import type { ClusterConnection } from '../images/cluster-images.ts'
-import type { CutCallers } from '../up/guards/cut-callers.ts'
+import type { CutCallers } from '../up/guards/networks.ts'
 
 type OpenService = { name: string; callers?: readonly string[] | undefined }
 

@@ -12,7 +12,7 @@ import { isJob } from '../../spec/service/service-spec.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import type { OperationContext } from '../context.ts'
-import type { Specs } from '../up/adjust-specs.ts'
+import type { Specs } from '../up/specs.ts'
 
 const WAIT = { timeoutMs: 120_000, intervalMs: 500 }
 

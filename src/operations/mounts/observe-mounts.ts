@@ -6,7 +6,7 @@ import { isProjectFile, listProjectMounts } from '../../spec/compose/project-pat
 import { listBindMounts } from '../../spec/service/mounted-paths.ts'
 import { isJob, type ServiceSpec } from '../../spec/service/service-spec.ts'
 import { selectsHosts } from '../../spec/versions/capabilities.ts'
-import type { Specs } from '../up/adjust-specs.ts'
+import type { Specs } from '../up/specs.ts'
 import { compareMounts, isPathChange, type MountChange, swapsFolder } from './compare-mounts.ts'
 import { findEmptySwaps } from './empty-volumes.ts'
 import type { ObservedMounts } from './judge-mounts.ts'

@@ -4,9 +4,9 @@ import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import type { OperationContext } from '../context.ts'
 import { judgeMounts } from '../mounts/judge-mounts.ts'
-import { confirmVerdicts } from '../up/confirm-verdicts.ts'
-import type { PreparedUp } from '../up/execute/prepare-hosts.ts'
-import { applyMountPlans, observeServices, sendMounts } from '../up/service-specs.ts'
+import type { PreparedUp } from '../up/deploy-steps.ts'
+import { confirmVerdicts } from '../up/guards/verdict.ts'
+import { applyMountPlans, observeServices, sendMounts } from '../up/specs.ts'
 
 /**
  * Gets the image of the service of `run`, and sends what it mounts. It comes after the preparation

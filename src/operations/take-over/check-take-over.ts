@@ -6,8 +6,8 @@ import { CommandError } from '../../lib/command-error.ts'
 import { isAttached } from '../../runtime/networks/plan-networks.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { OperationContext } from '../context.ts'
-import { findBadCombination, type UpOptions } from '../up/options.ts'
-import { refusal, type UpVerdict } from '../up/plan/verdict.ts'
+import { refusal, type UpVerdict } from '../up/guards/verdict.ts'
+import { findBadCombination, type UpOptions } from '../up/request.ts'
 import {
   findComposeContainers,
   isComposeContainer,

@@ -8,7 +8,7 @@ import { COMPOSE_PROJECT_LABEL } from '../../runtime/networks/desired-networks.t
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { HostView, PlacementView } from '../../views/placement-view.ts'
 import type { OperationContext } from '../context.ts'
-import { refusal, type UpVerdict, warning } from '../up/plan/verdict.ts'
+import { refusal, type UpVerdict, warning } from '../up/guards/verdict.ts'
 import { type ComposeState, hasComposeProject } from './check-take-over.ts'
 import { isJournal } from './compose-containers.ts'
 

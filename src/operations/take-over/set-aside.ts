@@ -13,7 +13,7 @@ import { toObservedContainer } from '../../runtime/observed-container.ts'
 import { DEFAULT_GRACE_S, ignoreNotFound } from '../../runtime/remove-container.ts'
 import type { OperationContext } from '../context.ts'
 import { inStartOrder } from '../lifecycle/service-graph.ts'
-import type { Specs } from '../up/adjust-specs.ts'
+import type { Specs } from '../up/specs.ts'
 import type { Journal, JournalEntry } from './journal.ts'
 import { reconnect } from './restore-networks.ts'
 

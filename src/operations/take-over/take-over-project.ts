@@ -13,7 +13,7 @@ import { ignoreNotFound } from '../../runtime/remove-container.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import type { OperationContext } from '../context.ts'
 import { withNodeLock } from '../replace-node/node-lock.ts'
-import type { Specs } from '../up/adjust-specs.ts'
+import type { Specs } from '../up/specs.ts'
 import { isComposeContainer, isOneOff } from './compose-containers.ts'
 import {
   assertWithVolumes,

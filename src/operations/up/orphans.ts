@@ -8,8 +8,8 @@ import { isSettingOn } from '../../spec/compose/load/project-variables.ts'
 import type { OperationContext } from '../context.ts'
 import { listOneOffs, removeOneOffs } from '../one-off/one-offs.ts'
 import { isDefined } from '../project/same-project.ts'
-import type { UpOptions } from './options.ts'
-import { type UpVerdict, warning } from './plan/verdict.ts'
+import { type UpVerdict, warning } from './guards/verdict.ts'
+import type { UpOptions } from './request.ts'
 
 type NamedService = { project: string; name: string }
 

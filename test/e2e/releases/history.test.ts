@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import type { UpChanges } from '../../../src/operations/up/plan/list-changes.ts'
+import type { UpChanges } from '../../../src/operations/up/list-changes.ts'
 import { fetchedTag } from '../../../src/runtime/images/fetched-tag.ts'
 import { TABLE_HELPER_NAME } from '../../../src/runtime/ports/table-helper.ts'
 import type { ReleaseView } from '../../../src/views/release-view.ts'

@@ -7,11 +7,8 @@ import {
   selectComposeTargets,
   selectNamedTargets,
 } from '../../../src/operations/lifecycle/select-targets.ts'
-import {
-  disownAnonymousVolumes,
-  observeRenewal,
-} from '../../../src/operations/up/guards/renew-volumes.ts'
 import { removeExitedOneOffs } from '../../../src/operations/up/orphans.ts'
+import { disownAnonymousVolumes, observeRenewal } from '../../../src/operations/up/renew-volumes.ts'
 import { serviceView } from '../../cli/stocked-host.ts'
 import { SHOP_CONTAINERS, stockShops } from '../shop-and-shop2.ts'
 

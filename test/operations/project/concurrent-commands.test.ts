@@ -8,7 +8,7 @@ import { hostView } from '../../cli/stocked-host.ts'
 import { fakeBridge } from '../../connect/fake-bridge.ts'
 import { version } from '../../scheduler/releases/fixtures.ts'
 import type { Simulation } from '../../scheduler/simulation.ts'
-import { CAPABILITIES, openRoutedHost } from '../up/routes/routed-host.ts'
+import { CAPABILITIES, openRoutedHost } from '../routes/routed-host.ts'
 
 const web = (text: string, image = 'app'): string =>
   `name: shop\nservices: { web: { image: ${image}, environment: { V: ${text} } } }`

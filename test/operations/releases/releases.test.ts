@@ -8,7 +8,7 @@ import {
   adviseOfNewerData,
   adviseOfWaiting,
   summarizeUp,
-} from '../../../src/operations/releases/up-summary.ts'
+} from '../../../src/operations/up/summary.ts'
 import { applyProject } from '../../../src/scheduler/desired-state.ts'
 import type { NewRelease } from '../../../src/scheduler/releases/new-release.ts'
 import { DEFAULT_PLACEMENT, type ServiceSpec } from '../../../src/spec/service/service-spec.ts'

@@ -6,7 +6,7 @@ import {
   listTakenOver,
   observeCompose,
 } from '../../../src/operations/take-over/check-take-over.ts'
-import type { UpOptions } from '../../../src/operations/up/options.ts'
+import type { UpOptions } from '../../../src/operations/up/request.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
 import { createStockedHost, serviceView } from '../../cli/stocked-host.ts'
 import { PROJECT_LABEL } from '../../runtime/stocked-engine.ts'

@@ -9,7 +9,7 @@ import {
   checkComposeOnOtherHosts,
   observeOtherHosts,
 } from '../../../src/operations/take-over/other-hosts.ts'
-import { connectToNoCluster } from '../../../src/operations/up/observe/means.ts'
+import { connectToNoCluster } from '../../../src/operations/up/prepare-steps.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
 import type { PlacementView } from '../../../src/views/placement-view.ts'
 import { createStockedHost, hostView, serviceView } from '../../cli/stocked-host.ts'

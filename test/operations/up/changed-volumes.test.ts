@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { findChangedVolumes } from '../../../src/operations/up/guards/changed-volumes.ts'
+import { findChangedVolumes } from '../../../src/operations/up/guards/volumes.ts'
 
 test('a volume has changed if it exists with another driver or other options than the file has', () => {
   const driver_opts = { type: 'nfs', device: ':/new' }

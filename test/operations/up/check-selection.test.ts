@@ -3,7 +3,7 @@ import { describe, test } from 'node:test'
 import {
   findSelectionConflicts,
   narrowProject,
-} from '../../../src/operations/up/guards/check-selection.ts'
+} from '../../../src/operations/up/guards/selection.ts'
 import { findUnsupported } from '../../../src/spec/compose/unsupported.ts'
 import type { TaskStatus } from '../../../src/spec/task/status.ts'
 import { loadProject } from '../../spec/compose/load-project.ts'

@@ -4,7 +4,7 @@ import {
   checkNetworks,
   chooseConverter,
   readLocalNetworks,
-} from '../../../src/operations/up/guards/choose-networks.ts'
+} from '../../../src/operations/up/guards/networks.ts'
 import { withCapabilityConstraints } from '../../../src/spec/versions/capabilities.ts'
 import type { HostView, PlacementView } from '../../../src/views/placement-view.ts'
 import { IMAGE, loadProject } from '../../spec/compose/load-project.ts'

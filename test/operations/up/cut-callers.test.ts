@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, type TestContext, test } from 'node:test'
-import { openRoutedHost } from './routes/routed-host.ts'
+import { openRoutedHost } from '../routes/routed-host.ts'
 
 const DB = '  db: { image: app }\n'
 const replica = (project: string, service: string, at: string) => ({

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, type TestContext, test } from 'node:test'
 import { serfnode } from '../../cli/harness.ts'
 import { ingressView } from '../../views/ingress-fixture.ts'
-import { openRoutedHost, routed } from './routes/routed-host.ts'
+import { openRoutedHost, routed } from '../routes/routed-host.ts'
 
 const ROUTED = `name: shop\nservices:\n${routed('web', 'a.test')}`
 

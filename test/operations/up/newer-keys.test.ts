@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { refuseNewerKeys } from '../../../src/operations/up/guards/newer-keys.ts'
+import { refuseNewerKeys } from '../../../src/operations/up/guards/versions.ts'
 import { withStandbyOf } from '../../../src/scheduler/custody/protection.ts'
 import { resolveSpec } from '../../../src/scheduler/recreate.ts'
 import type { ServiceRecord } from '../../../src/scheduler/state.ts'

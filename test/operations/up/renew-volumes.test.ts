@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { refuseImpossibleRenewal } from '../../../src/operations/up/guards/renew-volumes.ts'
+import { refuseImpossibleRenewal } from '../../../src/operations/up/renew-volumes.ts'
 import { DEFAULT_PLACEMENT } from '../../../src/spec/service/service-spec.ts'
 import { spec } from '../../runtime/replicas/fixtures.ts'
 import { firstRefusal } from './verdicts.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { findDueRuns } from '../../../src/operations/up/execute/restart-dependents.ts'
+import { findDueRuns } from '../../../src/operations/up/apply-specs.ts'
 import type { ServiceSpec } from '../../../src/spec/service/service-spec.ts'
 import { toServiceViews } from '../../../src/views/service-view.ts'
 import { broken, version } from '../../scheduler/releases/fixtures.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { formatAdvice } from '../../../src/lib/steps.ts'
-import { listStandbyWarnings } from '../../../src/operations/up/guards/standby-warnings.ts'
+import { listStandbyWarnings } from '../../../src/operations/up/guards/warnings.ts'
 
 const failover = { after: 300_000, max_loss: 300_000 }
 const warn = (standby: object, ...names: string[]) =>

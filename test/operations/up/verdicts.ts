@@ -1,7 +1,7 @@
 import { formatAdvice } from '../../../src/lib/steps.ts'
 import { createProgress } from '../../../src/lib/terminal/progress.ts'
-import { type ConfirmDeps, confirmVerdicts } from '../../../src/operations/up/confirm-verdicts.ts'
-import type { UpVerdict } from '../../../src/operations/up/plan/verdict.ts'
+import type { UpVerdict } from '../../../src/operations/up/guards/verdict.ts'
+import { type ConfirmDeps, confirmVerdicts } from '../../../src/operations/up/guards/verdict.ts'
 
 /** Prints, asks and throws as `up` does. */
 export const confirmIn = (context: ConfirmDeps['context'], verdicts: readonly UpVerdict[]) =>

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { describeProtectionChanges } from '../../../src/operations/up/execute/protection-changes.ts'
+import { describeProtectionChanges } from '../../../src/operations/up/summary.ts'
 import { findStandbyPolicy } from '../../../src/scheduler/custody/data-unit.ts'
 import { deleteServices } from '../../../src/scheduler/desired-state.ts'
 import type { ServiceSpec } from '../../../src/spec/service/service-spec.ts'

@@ -4,7 +4,7 @@ import { listPlacedMounts } from '../../../src/operations/mounts/observe-mounts.
 import type { PathFacts } from '../../../src/operations/mounts/path-facts.ts'
 import { planHostPath } from '../../../src/operations/mounts/plan-host-path.ts'
 import { planProjectFile } from '../../../src/operations/mounts/plan-project-file.ts'
-import type { Specs } from '../../../src/operations/up/adjust-specs.ts'
+import type { Specs } from '../../../src/operations/up/specs.ts'
 import { EMPTY_FOLDER_HASH, type PathScan } from '../../../src/runtime/mounts/probe/scan-path.ts'
 import type { LoadedProject } from '../../../src/spec/compose/load/open-project.ts'
 import { isProjectFile } from '../../../src/spec/compose/project-paths.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { inspect } from 'node:util'
-import { checkExtensions } from '../../../src/operations/up/project-code.ts'
+import { checkExtensions } from '../../../src/operations/project/project-code.ts'
 import { toAlertSettings } from '../../../src/spec/compose/policies.ts'
 import { toServiceSpec } from '../../../src/spec/compose/service-spec.ts'
 import { createWorkspace } from '../../cli/config/layouts/layout.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { checkProject } from '../../../src/operations/up/checks.ts'
+import { checkProject } from '../../../src/operations/up/request.ts'
 import type { ComposeService } from '../../../src/spec/compose/model.ts'
 import { ConfigError, createDiagnostics } from '../../../src/spec/yaml/config-error.ts'
 import { loadProject } from './load-project.ts'

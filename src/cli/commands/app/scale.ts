@@ -4,7 +4,7 @@ import { reportRisks } from '../../../operations/hosts/report-risks.ts'
 import { describeServiceState } from '../../../operations/progress/service-state.ts'
 import type { ProjectOptions } from '../../../operations/project/find-project.ts'
 import { scaleProject } from '../../../operations/project/scale-project.ts'
-import { parseScale } from '../../../operations/up/options.ts'
+import { parseScale } from '../../../operations/up/request.ts'
 import { argument, defineCommand } from '../../command.ts'
 import { projectOptions } from '../../options/project.ts'
 

@@ -1,5 +1,5 @@
 import { requireProject } from '../../../operations/project/find-project.ts'
-import type { UpOptions } from '../../../operations/up/options.ts'
+import type { UpOptions } from '../../../operations/up/request.ts'
 import { upProject } from '../../../operations/up/up-project.ts'
 import { argument } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'

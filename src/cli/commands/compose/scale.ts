@@ -1,5 +1,5 @@
 import { requireProject } from '../../../operations/project/find-project.ts'
-import { parseScale } from '../../../operations/up/options.ts'
+import { parseScale } from '../../../operations/up/request.ts'
 import { upProject } from '../../../operations/up/up-project.ts'
 import { argument, option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'

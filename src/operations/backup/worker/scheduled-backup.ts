@@ -4,7 +4,7 @@ import { stableHash } from '../../../lib/hash.ts'
 import type { BackupSettings } from '../../../spec/service/backup.ts'
 import type { ServiceSpec } from '../../../spec/service/service-spec.ts'
 import type { JobView } from '../../../views/policy-views.ts'
-import type { Specs } from '../../up/adjust-specs.ts'
+import type { Specs } from '../../up/specs.ts'
 import {
   type BackupPart,
   describeGaps,

@@ -5,7 +5,7 @@ import { join, relative } from 'node:path'
 import { shellQuote } from '../../../lib/strings.ts'
 import { recipeOf } from '../../../spec/compose/load/load-context.ts'
 import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
-import { type UpVerdict, warning } from '../../up/plan/verdict.ts'
+import { type UpVerdict, warning } from '../../up/guards/verdict.ts'
 
 const MAIN_PROGRAMS = { postgres: 'db/start-db', mariadb: 'bin/db-member' }
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { LINK_RANGE } from '../../../../src/network/router/router-config.ts'
-import { checkProject } from '../../../../src/operations/up/checks.ts'
+import { checkProject } from '../../../../src/operations/up/request.ts'
 import { RESERVED_RANGE } from '../../../../src/spec/compose/networks/check-subnets.ts'
 import { ConfigError } from '../../../../src/spec/yaml/config-error.ts'
 import { loadProject } from '../load-project.ts'
