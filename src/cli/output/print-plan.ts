@@ -1,3 +1,4 @@
+import { uniqBy } from 'es-toolkit'
 import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { formatAdvice } from '../../lib/steps.ts'
@@ -9,12 +10,9 @@ import {
   warnOfSkippedCommand,
   withPlaceholderSecrets,
 } from '../../operations/project/skipped-env-command.ts'
-import {
-  describePlan,
-  listPlanNotes,
-  listPlannedChanges,
-} from '../../operations/up/describe-changes.ts'
+import { describeUnchanged } from '../../operations/up/describe-changes.ts'
 import type { UpOptions } from '../../operations/up/request.ts'
+import { formatChange } from '../../operations/up/step.ts'
 import { agreeOnPlan } from '../../operations/up/up-project.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { CommandContext } from '../command.ts'
@@ -27,13 +25,24 @@ export const printUpPlan = async (
 ): Promise<void> => {
   const { out, err } = context
   warnOfSkippedCommand(project, context, 'whatever uses its variables is shown as changed')
-  const { changes: plan } = (await agreeOnPlan(withPlaceholderSecrets(project), options, context))
-    .plan
-  if (!plan) throw new CommandError('conflict', 'the node of this host cannot do a dry run')
+  const { report: plan, changes } = await agreeOnPlan(
+    withPlaceholderSecrets(project),
+    options,
+    context,
+  )
   if (options.json) out.line(JSON.stringify(plan, null, 2))
-  else for (const line of describePlan(plan)) out.line(printable(line))
-  if (!options.json && !err.hidesProgress) for (const line of listPlanNotes(plan)) err.line(line)
-  for (const change of listPlannedChanges(plan)) recordPlannedChange(err, change)
+  else {
+    for (const change of changes) out.line(printable(`would ${formatChange(change)}`))
+    if (changes.length === 0) out.line(`${plan.project} would not change`)
+    const kept = plan.orphans.flatMap(({ name, is_removed }) => (is_removed ? [] : name))
+    if (kept.length > 0)
+      out.line(printable(`no longer in the file: ${kept.join(', ')}; to remove: --remove-orphans`))
+    if (!err.hidesProgress) for (const line of describeUnchanged(plan)) err.line(line)
+  }
+  // They name services, since the plan does not tell which of their containers are affected.
+  const events = changes.flatMap(({ event }) => event ?? [])
+  for (const event of uniqBy(events, ({ kind, name }) => `${kind} ${name}`))
+    recordPlannedChange(err, event)
   if (plan.starts_node)
     warn(
       err,

@@ -1,7 +1,7 @@
 // `compose up` without `--detach`: prints the logs until the services have ended, and stops them on
 // Ctrl-C or when a container's exit is to abort the run.
 
-import { createHostClient } from '../../connect/api/host-client.ts'
+import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
 import { deferred } from '../../lib/async.ts'
 import { restyle } from '../../lib/terminal/screen.ts'
 import { LABEL } from '../../runtime/labels.ts'
@@ -11,12 +11,12 @@ import type { OperationContext } from '../context.ts'
 import { killProjectServices, stopProjectServices } from '../down/stop-services.ts'
 import { followProjectLogs } from '../logs/follow-project.ts'
 import type { LogSink } from '../logs/read-logs.ts'
-import { confirmUrls, printUrls } from '../routes/confirm-urls.ts'
+import { printUrls } from '../routes/confirm-urls.ts'
 import { interceptSignals } from '../streams/intercept-signals.ts'
-import { deployServices, type PreparedUp, prepareHosts } from '../up/deploy-steps.ts'
 import type { UpOptions } from '../up/request.ts'
 import { selectUpServices } from '../up/request.ts'
-import { agreeOnPlan } from '../up/up-project.ts'
+import { runSteps } from '../up/step.ts'
+import { agreeOnPlan, type UpPlan } from '../up/up-project.ts'
 import { type AttachOptions, selectAttached, withoutDefaultRestarts } from './attached-services.ts'
 import {
   type ContainerExit,
@@ -44,19 +44,20 @@ export const upAttached = async (
 ): Promise<number> => {
   const selected = selectUpServices(project, options)
   const { printed, watched, stopped } = selectAttached(project, selected, options)
-  const upOptions = { ...options, replacesAtOnce: true }
-  const confirmed = await agreeOnPlan(withoutDefaultRestarts(project), upOptions, outer)
-  const prepared = await prepareHosts(confirmed, outer)
+  const upOptions = { ...options, isAttached: true }
+  const plan = await agreeOnPlan(withoutDefaultRestarts(project), upOptions, outer)
+  await runSteps(plan, outer, 'deploy')
+  const { specs, host } = plan.state
   // A progress line that is rewritten would overwrite the logs.
   const context = { ...outer, err: restyle(outer.err, { isTty: false }) }
   const exits: ContainerExit[] = []
   const stopRequest = deferred<StopCause>()
   const onExit = ({ service, code }: ContainerExit): void => {
-    const exit = { service, code, isJob: prepared.specs[service]?.is_job === true }
+    const exit = { service, code, isJob: specs[service]?.is_job === true }
     exits.push(exit)
     if (isAbortingExit(exit, options)) stopRequest.resolve('a container has exited')
   }
-  const sink = createSink({ printed, watched, prepared, onExit }, printer)
+  const sink = createSink({ printed, watched, host, onExit }, printer)
   const selection = { project: project.name, services: selected }
   const logs = await followProjectLogs(selection, { tail: 0 }, sink, context)
 
@@ -70,7 +71,7 @@ export const upAttached = async (
   const running = new AbortController()
   const signal = AbortSignal.any([context.signal, running.signal])
   const run = async (): Promise<undefined> => {
-    const lastExits = await runUntilEnded(prepared, watched, options, { ...context, signal })
+    const lastExits = await runUntilEnded(plan, watched, options, { ...context, signal })
     // The node may report the end before the engine's events arrive here.
     await sink.settled()
     for (const exit of lastExits) onExit(exit)
@@ -80,7 +81,7 @@ export const upAttached = async (
     cause = await Promise.race([stopRequest.promise, ended])
     running.abort()
     // A take-over that is under way gives the project back first.
-    if (prepared.takesOver) await Promise.allSettled([ended])
+    if (plan.up.compose) await Promise.allSettled([ended])
     if (cause) {
       context.err.line(`${cause}: stopping the services; Ctrl-C kills them`)
       await stopProjectServices(project.name, stopped, { timeoutS: options.timeout }, context)
@@ -96,13 +97,13 @@ export const upAttached = async (
 
 /** Starts the services, and resolves to the last exits of the watched ones when all have ended. */
 const runUntilEnded = async (
-  prepared: PreparedUp,
+  plan: UpPlan,
   watched: readonly string[],
-  options: UpOptions & ExitOptions,
+  options: ExitOptions,
   context: OperationContext,
 ): Promise<ContainerExit[]> => {
-  const request = { ...options, rollback: false, isAttached: true }
-  const { services, failure } = await deployServices(prepared, request, context)
+  await runSteps(plan, context, 'urls')
+  const { services, failure } = plan.state
   if (failure && services.some(couldNotStart)) {
     // The node may report a failed job before the engine's event of its exit arrives here.
     const jobs = services.filter(({ name, run }) => run !== undefined && watched.includes(name))
@@ -112,11 +113,12 @@ const runUntilEnded = async (
     if (aborting.length > 0) return aborting
     throw failure
   }
-  const host = createHostClient(prepared.host.docker, prepared.host.id, context.signal)
-  printUrls(await confirmUrls({ ...prepared, host }, options, context), context)
+  await runSteps(plan, context)
+  printUrls(plan.state.urls, context)
+  const host = createHostClient(plan.state.host.docker, plan.state.host.id, context.signal)
   return host.until('/v1/projects', (state) => {
     const views = state.services.filter(
-      ({ project, name }) => project === prepared.project.name && watched.includes(name),
+      ({ project, name }) => project === plan.up.project.name && watched.includes(name),
     )
     return views.every(hasEnded) ? listExits(views) : undefined
   })
@@ -124,7 +126,7 @@ const runUntilEnded = async (
 
 const wasSuperseded = async (
   { project, service, number, summary }: ProjectContainer,
-  { host }: PreparedUp,
+  host: HostClient,
 ): Promise<boolean> => {
   const view = (await host.services()).find(
     (each) => each.project === project && each.name === service,
@@ -135,20 +137,20 @@ const wasSuperseded = async (
 type SinkTargets = {
   printed: readonly string[]
   watched: readonly string[]
-  prepared: PreparedUp
+  host: HostClient
   onExit(exit: ContainerExit): void
 }
 
 /** Prints the logs of the printed services, and reports the exits of the watched ones in order. */
 const createSink = (
-  { printed, watched, prepared, onExit }: SinkTargets,
+  { printed, watched, host, onExit }: SinkTargets,
   printer: LogSink<ProjectContainer>,
 ): LogSink<ProjectContainer> & { settled(): Promise<void> } => {
   const isPrinted = ({ service }: ProjectContainer): boolean => printed.includes(service)
   let queue = Promise.resolve()
   const passExit = async (source: ProjectContainer, code: string): Promise<void> => {
     // If the node does not answer, the exit counts.
-    if (await wasSuperseded(source, prepared).catch(() => false)) return
+    if (await wasSuperseded(source, host).catch(() => false)) return
     printer.exited?.(source, code)
     onExit({ service: source.service, code: /^\d+$/.test(code) ? Number(code) : 1 })
   }

@@ -1,18 +1,20 @@
 // The scheduled job that `up` adds to a project with `x-serfnode.backup`.
+
 import { imageFingerprint } from '../../drivers/docker/image-fingerprint.ts'
 import { stableHash } from '../../lib/hash.ts'
+import type { Progress } from '../../lib/terminal/progress.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { ComposeService } from '../../spec/compose/model.ts'
 import { type ServiceImageInfo, toServiceSpec } from '../../spec/compose/service-spec.ts'
 import { BACKUP_SERVICE, type BackupSettings } from '../../spec/service/backup.ts'
 import { DEFAULT_PLACEMENT, type ServiceSpec } from '../../spec/service/service-spec.ts'
 import { withCapabilityConstraints } from '../../spec/versions/capabilities.ts'
+import type { OperationContext } from '../context.ts'
 import type { ClusterConnection } from '../images/cluster-images.ts'
+import { PENDING_IMAGE_ID } from '../images/image-recorder.ts'
 import { withImageReports } from '../images/report-images.ts'
 import { DEFAULT_DOCKER_SOCKET } from '../run-node/host-path.ts'
 import { NO_CLUSTER } from '../up/observe.ts'
-import type { ObserveDeps } from '../up/prepare-steps.ts'
-import { PENDING_IMAGE_ID } from '../up/prepare-steps.ts'
 import { ensureBackupImage, nameBackupImage } from './backup-image.ts'
 import { inspectWorkerHost, SECRETS_FOLDER, WORKER_COMMAND } from './worker-container.ts'
 
@@ -22,12 +24,12 @@ const TIMEOUT_MARGIN_MS = 300_000
 
 type JobInputs = { name: string; image: ServiceImageInfo; socket: string }
 
-/** A dry run builds nothing. */
-export const observeBackupJob = async (
+/** Without `building`, as in a dry run, it builds nothing. */
+export const makeBackupJob = async (
   project: LoadedProject,
   settings: BackupSettings,
   { host, cluster }: ClusterConnection,
-  { supplier, progress, context }: ObserveDeps,
+  building: { progress: Progress; context: OperationContext } | undefined,
 ): Promise<ServiceSpec> => {
   const { Arch: arch } = await host.docker.version()
   const pending = { id: PENDING_IMAGE_ID, mark: '', arch, volumes: [], ports: [] }
@@ -39,13 +41,19 @@ export const observeBackupJob = async (
     })
   const request = { ...(await inspectWorkerHost(host)), repository: settings.repository }
   const name = await nameBackupImage(request)
-  const found = supplier?.isPretended
+  const found = !building
     ? await host.docker.inspectImage(name)
     : await withImageReports(
         host.docker,
-        { isForDeploy: true, context },
+        { isForDeploy: true, context: building.context },
         async (docker) =>
-          (await ensureBackupImage({ ...request, docker }, progress, context.signal)).image,
+          (
+            await ensureBackupImage(
+              { ...request, docker },
+              building.progress,
+              building.context.signal,
+            )
+          ).image,
       )
   const image = found ? { ...pending, id: found.Id, mark: imageFingerprint(found) } : pending
   return toBackupSpec(project, settings, { name, image, socket: request.socket })

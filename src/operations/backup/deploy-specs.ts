@@ -16,8 +16,7 @@ export const deploySpecs = async (
   context: OperationContext,
 ): Promise<void> => {
   const deps = { host: await requireHost(context), progress: createProgress(context.err), context }
-  const options = { current: undefined, waitTimeout: TIMEOUT_S }
-  const { services, versions } = await applySpecs(project, specs, options, deps)
+  const { services, versions } = await applySpecs(project, specs, { timeoutS: TIMEOUT_S }, deps)
   const requested = awaited.map(
     (name) => [name, versions.get(name) ?? specs[name]?.version ?? ''] as const,
   )

@@ -48,23 +48,26 @@ export const ensureSerfnodeImage = async (
   context: BuildEnvironment,
   required: 'any-version' | 'current-build' = 'any-version',
 ): Promise<void> => {
-  const existing = await docker.inspectImage(SERFNODE_IMAGE)
-  if (!existing || required === 'current-build') await renewSerfnodeImage(docker, existing, context)
+  const [existing, root] = [await docker.inspectImage(SERFNODE_IMAGE), findImageSources()]
+  if (
+    !root ||
+    (existing && required === 'any-version') ||
+    !(await isSerfnodeImageOutdated(existing))
+  )
+    return
+  const cause = describeOutdated(existing && buildIdentityOf(existing))
+  context.err.line(`${cause} Building it takes a minute or two and happens only once.`)
+  await buildSerfnodeImage(docker, root, context)
 }
 
-/** Like `current-build`, for a caller that has inspected the image. Resolves to the image afterwards. */
-export const renewSerfnodeImage = async (
-  docker: Docker,
+/** Whether this installation would build it again. */
+export const isSerfnodeImageOutdated = async (
   existing: ImageInspect | undefined,
-  { env, err, signal }: BuildEnvironment,
-): Promise<ImageInspect | undefined> => {
+): Promise<boolean> => {
   const root = findImageSources()
   const build = existing && buildIdentityOf(existing)
-  if (root === undefined || (build && isNewerVersion(build.version, VERSION))) return existing
-  if (build && !supersedesBuild(await readBuildIdentity(root), build)) return existing
-  err.line(`${describeOutdated(build)} Building it takes a minute or two and happens only once.`)
-  await buildSerfnodeImage(docker, root, { env, err, signal })
-  return docker.inspectImage(SERFNODE_IMAGE)
+  if (root === undefined || (build && isNewerVersion(build.version, VERSION))) return false
+  return !build || supersedesBuild(await readBuildIdentity(root), build)
 }
 
 const describeOutdated = (existing: BuildIdentity | undefined): string => {

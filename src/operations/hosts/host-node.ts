@@ -2,12 +2,7 @@ import { STATE_DIR } from '../../cluster/secret/secret-file.ts'
 import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
 import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { resolveEngineAddress } from '../../connect/engine/connect.ts'
-import {
-  assertNoOutage,
-  findHost,
-  findHostNode,
-  runsServices,
-} from '../../connect/nodes/find-host.ts'
+import { assertNoOutage, findHostNode, runsServices } from '../../connect/nodes/find-host.ts'
 import { isNode, listNodes } from '../../connect/nodes/nodes.ts'
 import { refuseOldNode } from '../../connect/nodes/refuse-old-hosts.ts'
 import type {
@@ -28,52 +23,99 @@ import { LABEL } from '../../runtime/labels.ts'
 import { ensureHostNetwork } from '../../runtime/replicas/host-network.ts'
 import { HOST_VOLUME_SCOPE } from '../../runtime/replicas/replica-container.ts'
 import { isNewerVersion } from '../../spec/versions/version-floor.ts'
-import { renewSerfnodeImage, SERFNODE_IMAGE } from '../base-image/base-image.ts'
+import {
+  ensureSerfnodeImage,
+  isSerfnodeImageOutdated,
+  SERFNODE_IMAGE,
+} from '../base-image/base-image.ts'
 import { buildIdentityOf } from '../base-image/build-identity.ts'
 import type { OperationContext } from '../context.ts'
 import { listLeftovers } from '../replace-node/leftovers.ts'
 import { nameTakenError } from '../replace-node/node-lock.ts'
 import { recoverNode } from '../replace-node/recover-node.ts'
-import { createNodeSession, type NodeSession, UPGRADE_TIMEOUT_MS } from '../replace-node/session.ts'
+import { createNodeSession, UPGRADE_TIMEOUT_MS } from '../replace-node/session.ts'
 import { findEngineAccess } from '../run-node/engine-access.ts'
 import { assertRunsNodes } from '../run-node/security-modes.ts'
 import { fetchNodeStatus } from '../run-node/watch-children.ts'
-import { isUpgradeFor, lagsBehindImage } from '../upgrade/plan-upgrade.ts'
+import { isUpgradeFor } from '../upgrade/plan-upgrade.ts'
 
 /** The name of the container that `up` starts, and of the volume with its state. */
 export const HOST_NODE = HOST_VOLUME_SCOPE
 export const HOST_VOLUME = `${HOST_NODE}:${STATE_DIR}`
 export const HOST_ENV = ['SERFNODE_HOST=1', 'ROLE=host', 'NODE_NAME={host}']
 
-/** Returns this engine's host node, after starting, creating or upgrading it as needed. */
+export type ObservedHostNode = {
+  container: ContainerInspect | undefined
+  /** The engine's image `serfnode`, if it has a node. */
+  tagged: ImageInspect | undefined
+  /** Without a node: the engine has the volume of an earlier one. */
+  hasState: boolean
+  /** The node is stopped or half replaced, or a new one may find a cluster. */
+  needsStart: boolean
+  /** `up` has started the node, and Serfnode was upgraded or its image rebuilt since. */
+  isUpgradeDue: boolean
+}
+
+/** Changes nothing. Takes one round trip if the node runs under its usual name, or if there is none. */
+export const observeHostNode = async (
+  docker: Docker,
+  containers: readonly ContainerSummary[],
+  context: OperationContext,
+): Promise<ObservedHostNode> => {
+  const nodes = containers.filter(isNode)
+  const [named, tagged] = await Promise.all(
+    nodes.length > 0
+      ? [inspectIfExists(docker, HOST_NODE), docker.inspectImage(SERFNODE_IMAGE)]
+      : [],
+  )
+  const isUsual = nodes.length === 0 || (named?.State.Running && runsServices(named))
+  const container = isUsual ? named : await findHostNode(docker)
+  refuseOldNode(container)
+  if (!container) {
+    const hasState = (await docker.listVolumes()).some(({ Name }) => Name === HOST_NODE)
+    const needsStart =
+      hasState ||
+      Boolean(context.env['PEER']) ||
+      containers.some(({ Labels }) => LABEL.image in Labels)
+    return { container, tagged, hasState, needsStart, isUpgradeDue: false }
+  }
+  const needsStart = !container.State.Running || listLeftovers(nodes, HOST_NODE).length > 0
+  if (!needsStart) {
+    assertNoOutage(container)
+    await warnOfIgnoredSerfIp(docker, container, context)
+  }
+  // Neither an older command nor an older image replaces it.
+  const isUpgradeDue =
+    LABEL.byUp in container.Config.Labels &&
+    !isNewerVersion(buildIdentityOf(container).version, VERSION) &&
+    ((await isSerfnodeImageOutdated(tagged)) ||
+      (tagged !== undefined && isUpgradeFor(container, tagged)))
+  return { container, tagged, hasState: false, needsStart, isUpgradeDue }
+}
+
+/** Returns this engine's host node, after recovering, starting or creating it as needed. */
 export const ensureHostNode = async (
   docker: Docker,
   context: OperationContext,
   progress: Progress,
-  /** The engine's containers, if the caller has just listed them. */
-  containers?: readonly ContainerSummary[],
 ): Promise<ContainerInspect> => {
-  const session = createNodeSession(docker, UPGRADE_TIMEOUT_MS, context, progress)
-  const [found, image] = await Promise.all([
-    findRecoveredHostNode(session, containers),
-    docker.inspectImage(SERFNODE_IMAGE),
-  ])
-  refuseOldNode(found)
-  const isUpgraded = found && (await findUpgrade(docker, found, image, context))
-  if (isUpgraded) {
-    const { upgradeHost } = await import('../upgrade/on-host/upgrade-host.ts')
-    await upgradeHost({ imageName: SERFNODE_IMAGE, renewsRouter: false }, context)
-  }
-  const node = isUpgraded ? await findHostNode(docker) : found
+  const nodes = await listNodes(docker)
+  const [leftover] = listLeftovers(nodes, HOST_NODE)
+  if (leftover)
+    await recoverNode(
+      HOST_NODE,
+      leftover,
+      createNodeSession(docker, UPGRADE_TIMEOUT_MS, context, progress),
+    )
+  const node = nodes.length > 0 ? await findHostNode(docker) : undefined
+  refuseOldNode(node)
   if (node?.State.Running) {
     assertNoOutage(node)
     await warnOfIgnoredSerfIp(docker, node, context)
     return node
   }
   if (node) await warnOfIgnoredSerfIp(docker, node, context)
-  const { id, isOwn } = node
-    ? { id: node.Id, isOwn: false }
-    : await createHostNode(docker, image, context)
+  const { id, isOwn } = node ? { id: node.Id, isOwn: false } : await createHostNode(docker, context)
   progress.update('starting the node of this host')
   // The node would create the network itself, but a second later.
   await Promise.all([docker.startContainer(id), isOwn && ensureHostNetwork(docker)])
@@ -97,58 +139,6 @@ const warnOfIgnoredSerfIp = async (
   )
 }
 
-/** Takes one round trip if the node runs under its usual name, or if the engine has no node. */
-const findRecoveredHostNode = async (
-  session: NodeSession,
-  containers: readonly ContainerSummary[] | undefined,
-): Promise<ContainerInspect | undefined> => {
-  const { docker } = session
-  const [nodes, named] = await Promise.all([
-    containers?.filter(isNode) ?? listNodes(docker),
-    inspectIfExists(docker, HOST_NODE),
-  ])
-  if (nodes.length === 0) return undefined
-  const [leftover] = listLeftovers(nodes, HOST_NODE)
-  if (leftover) await recoverNode(HOST_NODE, leftover, session)
-  else if (named?.State.Running && runsServices(named)) return named
-  return findHostNode(docker)
-}
-
-/**
- * The new image for a node that `up` started, if Serfnode was upgraded or its image rebuilt since.
- * Neither an older command nor an older image replaces it.
- */
-const findUpgrade = async (
-  docker: Docker,
-  node: ContainerInspect,
-  existing: ImageInspect | undefined,
-  context: OperationContext,
-): Promise<ImageInspect | undefined> => {
-  const { version } = buildIdentityOf(node)
-  if (node.Config.Labels[LABEL.byUp] === undefined) {
-    // `up` names the hosts of an older version together.
-    if (version === VERSION && lagsBehindImage({ node, tagged: existing })) {
-      const advice = `upgrade it with: ${commandPrefix(context)} upgrade`
-      warn(
-        context.err,
-        `the image ${SERFNODE_IMAGE} has changed since the node of this host was started; ${advice}`,
-      )
-    }
-    return undefined
-  }
-  if (isNewerVersion(version, VERSION)) {
-    warn(
-      context.err,
-      printable(
-        `this command is Serfnode ${VERSION}, and the host stays at ${version}; upgrade the command`,
-      ),
-    )
-    return undefined
-  }
-  const image = await renewSerfnodeImage(docker, existing, context)
-  return image && isUpgradeFor(node, image) ? image : undefined
-}
-
 /** The variables that say which cluster to join, passed on from the caller's environment. */
 const clusterEnv = (env: NodeJS.ProcessEnv): string[] =>
   ['SERFNODE_CLUSTER', 'PEER', 'SERF_IP'].flatMap((name) =>
@@ -157,19 +147,17 @@ const clusterEnv = (env: NodeJS.ProcessEnv): string[] =>
 
 const hostNodeConfig = async (
   docker: Docker,
-  image: ImageInspect | undefined,
-  env: readonly string[],
   context: OperationContext,
 ): Promise<ContainerCreate> => {
   const engine = await docker.info()
   assertRunsNodes(engine)
-  await renewSerfnodeImage(docker, image, context)
+  await ensureSerfnodeImage(docker, context, 'current-build')
   const address = await resolveEngineAddress(context)
   const target = { address, engine, image: SERFNODE_IMAGE }
   const { socketMount, securityOpt } = await findEngineAccess(docker, target, context.signal)
   return {
     Image: SERFNODE_IMAGE,
-    Env: [...env],
+    Env: [...HOST_ENV, ...clusterEnv(context.env)],
     Labels: { [LABEL.byUp]: '1' },
     HostConfig: {
       // Below /var/run the container may be created twice, and its name would be no lock meanwhile.
@@ -183,11 +171,10 @@ const hostNodeConfig = async (
 /** The name is the lock between concurrent commands. `isOwn` is false for those that came later. */
 const createHostNode = async (
   docker: Docker,
-  image: ImageInspect | undefined,
   context: OperationContext,
 ): Promise<{ id: string; isOwn: boolean }> => {
-  const { env, signal } = context
-  const config = await hostNodeConfig(docker, image, [...HOST_ENV, ...clusterEnv(env)], context)
+  const { signal } = context
+  const config = await hostNodeConfig(docker, context)
   const attempt = async () => {
     signal.throwIfAborted()
     try {
@@ -207,12 +194,8 @@ const createHostNode = async (
 const hostNameTaken = () => nameTakenError('start the node of this host', HOST_NODE)
 
 /** For what may come before the first `up`. */
-export const startHost = async (context: OperationContext): Promise<HostClient> => {
+export const findOrStartHost = async (context: OperationContext): Promise<HostClient> => {
   const [docker, progress] = [await context.docker(), createProgress(context.err)]
   const node = await ensureHostNode(docker, context, progress).finally(progress.done)
   return createHostClient(docker, node.Id, context.signal)
 }
-
-/** Unlike `startHost`, it never upgrades a node that runs. */
-export const findOrStartHost = async (context: OperationContext): Promise<HostClient> =>
-  (await findHost(context)) ?? startHost(context)

@@ -7,7 +7,7 @@ import { pollUntil } from '../../lib/time.ts'
 import { IMAGE_CLEANUP, isIngressSetting } from '../../spec/settings/host-settings.ts'
 import type { OperationContext } from '../context.ts'
 import { watchDefaultBinding } from './address/default-binding.ts'
-import { startHost } from './host-node.ts'
+import { findOrStartHost } from './host-node.ts'
 import {
   checkFloatingAddress,
   checkNamesInSettings,
@@ -29,7 +29,7 @@ export const applyHostSettings = async (
   context: OperationContext,
 ): Promise<SettingsView> => {
   const settings = await loadIngressChanges(changes, context.cwd)
-  const client = await startHost(context)
+  const client = await findOrStartHost(context)
   const cluster = await client.hosts()
   for (const text of checkNamesInSettings(settings, cluster)) warn(context.err, printable(text))
   await checkFloatingAddress(client, settings['floating_address'])

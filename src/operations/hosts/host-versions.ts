@@ -1,7 +1,5 @@
 import type { HostClient } from '../../connect/api/host-client.ts'
 import type { NextStep } from '../../lib/steps.ts'
-import { VERSION } from '../../lib/version.ts'
-import { isNewerVersion } from '../../spec/versions/version-floor.ts'
 import type { HostView } from '../../views/placement-view.ts'
 import { listAddressedHosts } from './address/host-addresses.ts'
 
@@ -13,18 +11,6 @@ export const listVersionedHosts = async (client: HostClient): Promise<VersionedH
     ...view,
     ...(gossip && { address: gossip.addr }),
   }))
-
-/** `command` is how advice begins. */
-export const describeOutdatedHosts = (
-  hosts: readonly HostView[],
-  command: string,
-): string | undefined => {
-  const names = hosts
-    .filter(({ left, version = '' }) => !left && isNewerVersion(VERSION, version))
-    .map(({ name }) => name)
-  if (names.length === 0) return undefined
-  return `the Serfnode on ${names.join(', ')} is older than ${VERSION}; upgrade it with: ${command} upgrade`
-}
 
 /** How to bring these hosts up to date. */
 export const describeUpdates = (hosts: readonly HostView[]): NextStep[] =>

@@ -3,11 +3,9 @@
 import type { ApiBody } from '../../api/schema/components.ts'
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { connectHostEngine, isHostReachable } from '../../connect/engine/host-engines.ts'
-import type { ContainerSummary, Docker } from '../../drivers/docker/client.ts'
-import { LABEL } from '../../runtime/labels.ts'
+import type { Docker } from '../../drivers/docker/client.ts'
 import { imageNameKey } from '../../spec/service/image-identity.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
-import { HOST_NODE } from '../hosts/host-node.ts'
 import type { ImageUse } from './service-images.ts'
 
 export type DeployedImageView = ApiBody<'DeployedImages'>['images'][number]
@@ -22,16 +20,6 @@ export type ClusterImages = {
   otherEngines: readonly Docker[]
   hasUnreachableHost: boolean
 }
-
-/** False if a host's node that starts on this engine has no cluster to join or return to. */
-export const mayBeInCluster = async (
-  docker: Pick<Docker, 'listVolumes'>,
-  containers: readonly ContainerSummary[],
-  env: NodeJS.ProcessEnv,
-): Promise<boolean> =>
-  Boolean(env['PEER']) ||
-  containers.some(({ Labels }) => LABEL.image in Labels) ||
-  (await docker.listVolumes()).some(({ Name }) => Name === HOST_NODE)
 
 /** Without `connection`, this engine is all there is. */
 export const readClusterImages = async (

@@ -4,9 +4,9 @@ import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import type { OperationContext } from '../context.ts'
 import { judgeMounts } from '../mounts/judge-mounts.ts'
-import type { PreparedUp } from '../up/deploy-steps.ts'
 import { confirmVerdicts } from '../up/guards/verdict.ts'
-import { applyMountPlans, observeServices, sendMounts } from '../up/specs.ts'
+import { applyMountPlans, getServiceImages, observeServices, sendMounts } from '../up/specs.ts'
+import type { UpPlan } from '../up/up-project.ts'
 
 /**
  * Gets the image of the service of `run`, and sends what it mounts. It comes after the preparation
@@ -15,15 +15,20 @@ import { applyMountPlans, observeServices, sendMounts } from '../up/specs.ts'
 export const prepareOneOffSpec = async (
   overridden: LoadedProject,
   service: string,
-  up: PreparedUp,
+  { up, state: { host } }: UpPlan,
   context: OperationContext,
 ): Promise<ServiceSpec> => {
-  const { project, options, host, cluster } = up
+  const { project, options, cluster } = up
   const progress = createProgress(context.err)
-  const deps = { docker: host.docker, progress, context, connection: up, node: up }
+  const deps = { docker: host.docker, progress, context, host, cluster }
+  const images = await getServiceImages(overridden, [service], options, {
+    ...deps,
+    connection: deps,
+    node: deps,
+  })
   const { drafts, mounts } = await observeServices(
     overridden,
-    [service],
+    images,
     options,
     up.specSources.drafts.convert,
     { ...deps, asWritten: project },

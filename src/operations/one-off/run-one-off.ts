@@ -14,8 +14,8 @@ import { withPathsOfHost } from '../../spec/service/mounted-paths.ts'
 import type { StreamingContext } from '../context.ts'
 import { selectServices } from '../project/select-services.ts'
 import { findShellFolder } from '../project/shell-folder.ts'
-import { deployServices, prepareHosts } from '../up/deploy-steps.ts'
 import { refuseCombination, type UpOptions } from '../up/request.ts'
+import { runSteps } from '../up/step.ts'
 import { agreeOnPlan } from '../up/up-project.ts'
 import { connectOneOff } from './connect-one-off.ts'
 import { type EnvironmentFlags, readEnvironment } from './environment.ts'
@@ -63,13 +63,13 @@ export const runOneOff = async (
 
   const selected = options.deps === false ? [] : dependencies
   const upOptions = { ...options, services: selected, oneOff: service }
-  const prepared = await prepareHosts(await agreeOnPlan(project, upOptions, context), context)
-  const { host } = prepared
-  const spec = await prepareOneOffSpec(overridden.project, service, prepared, context)
+  const plan = await agreeOnPlan(project, upOptions, context)
+  await runSteps(plan, context, 'deploy')
+  const { host } = plan.state
+  const spec = await prepareOneOffSpec(overridden.project, service, plan, context)
   if (spec.templates || spec.uses_api)
     warn(err, 'a one-off container gets no templates and no API token from x-serfnode')
-  const failure = selected.length > 0 && (await deployServices(prepared, {}, context)).failure
-  if (failure) throw failure
+  await runSteps(plan, context)
 
   const slug = randomBytes(32).toString('hex')
   const identity = { project: project.name, service, slug, name }

@@ -2,21 +2,20 @@ import { printable } from '../../lib/terminal/printable.ts'
 import type { ComposeProject } from '../../spec/compose/model.ts'
 import { formatUrlLine } from '../../views/text/url-texts.ts'
 import type { OperationContext } from '../context.ts'
-import type { UpOptions } from '../up/request.ts'
 import { checkListening, type RoutedUp } from './check-listening.ts'
 import type { CheckedUrl } from './check-urls.ts'
 
 /** `cluster` is from before the `up`. Makes no request for a project that neither has nor had a route. */
 export const confirmUrls = async (
   up: RoutedUp & { project: ComposeProject },
-  { start, waitTimeout }: Pick<UpOptions, 'start' | 'waitTimeout'>,
+  waitTimeout: number | undefined,
   context: OperationContext,
 ): Promise<readonly CheckedUrl[]> => {
   const { project, specs, host, cluster } = up
   const services = Object.keys(specs)
   const hasRoutes = services.some((name) => project.services[name]?.['x-serfnode']?.ingress?.length)
   const hadRoutes = cluster.ingress?.urls.some((url) => url.project === project.name)
-  if (start === false || !(hasRoutes || hadRoutes)) return []
+  if (!hasRoutes && !hadRoutes) return []
   const { awaitUrls, chooseLimits } = await import('./await-urls.ts')
   const limits = chooseLimits(cluster.ingress, waitTimeout)
   const request = { host, project: project.name, services, limits }

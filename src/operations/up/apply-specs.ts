@@ -14,27 +14,27 @@ import { prepareResume } from '../lifecycle/resume-replicas.ts'
 import { type Follow, withRollout } from '../project/follow-project.ts'
 import { guardReleases } from '../project/guard-releases.ts'
 import type { DeploySource } from '../releases/deploy-source.ts'
-import { parseScale, type UpOptions } from './request.ts'
 import type { Specs } from './specs.ts'
 
-export type ApplyOptions = Pick<UpOptions, 'start' | 'scale' | 'waitTimeout'> &
-  UpdateOptions & {
-    /** As in Compose, an `up` in the foreground lives on when another command changes a service. */
-    isAttached?: boolean
-  }
-
-type StoreOptions = ApplyOptions & {
-  current: readonly ServiceView[] | undefined
-  source?: DeploySource
-  settings?: Partial<ProjectSettings>
+export type StoreRequest = {
+  /** The fields of the node's request, beside the specs. */
+  fields?: UpdateOptions & Partial<ProjectSettings> & DeploySource
+  /** By service, from `--scale`. */
+  counts?: ReadonlyMap<string, number>
+  /** The services that another command must not change meanwhile. By default all. */
+  guarded?: readonly string[]
+  leavesStopped?: boolean
+  timeoutS: number | undefined
+  /** The project's services, if nothing that takes time has happened since they were read. */
+  current?: readonly ServiceView[] | undefined
   /** Called once the node has the specs, before any wait. */
   onStored?(): Promise<void>
 }
 
-/** All services of the project, and the releases that were made unless the node is an older one. */
+/** All services of the project, and the releases that were made. */
 type Applied = {
   services: readonly ServiceView[]
-  released: readonly NewRelease[] | undefined
+  released: readonly NewRelease[]
   /** By service. The node may store a spec under a version of its own. */
   versions: ReadonlyMap<string, string>
 }
@@ -43,30 +43,30 @@ type Applied = {
 export const applySpecs = async (
   project: string,
   specs: Specs,
-  options: StoreOptions,
+  request: StoreRequest,
   deps: ServiceDeps,
 ): Promise<Applied> => {
-  const { waitTimeout = 0 } = options
+  const { timeoutS = 0 } = request
   const expired = new AbortController()
-  const timer = waitTimeout > 0 ? setTimeout(() => expired.abort(), waitTimeout * 1000) : undefined
+  const timer = timeoutS > 0 ? setTimeout(() => expired.abort(), timeoutS * 1000) : undefined
   const signal = AbortSignal.any([deps.context.signal, expired.signal])
   const host = createHostClient(deps.host.docker, deps.host.id, signal)
   const context = { ...deps.context, signal }
   let isStored = false
   const onStored = async (): Promise<void> => {
     isStored = true
-    await options.onStored?.()
+    await request.onStored?.()
   }
   try {
     return await withRollout(Object.keys(specs), deps.progress, context, (follow) =>
-      storeAndStart(project, specs, { ...options, onStored }, { ...deps, host, context, follow }),
+      storeAndStart(project, specs, { ...request, onStored }, { ...deps, host, context, follow }),
     )
   } catch (error) {
     if (!expired.signal.aborted) throw error
     const next = isStored
       ? describeUnfinishedUp(project)
       : 'the node has not confirmed the request, so the hosts may not have it; repeat the command'
-    throw new CommandError('failed', `${project} is not ready after ${waitTimeout} s`, {
+    throw new CommandError('failed', `${project} is not ready after ${timeoutS} s`, {
       hint: `${next}\nsee what it waits for with: ${commandPrefix(context)} ps`,
     })
   } finally {
@@ -81,17 +81,17 @@ export const describeUnfinishedUp = (project: string): string =>
 const storeAndStart = async (
   project: string,
   specs: Specs,
-  options: StoreOptions,
+  request: StoreRequest,
   { host, progress, context, follow }: ServiceDeps & { follow: Follow },
 ): Promise<Applied> => {
   let stored: Promise<void> | undefined
-  let released: Applied['released']
+  let released: Applied['released'] | undefined
   const versions = new Map<string, string>()
-  const guarded = Object.keys(specs).filter((name) => !options.isAttached || specs[name]?.is_job)
+  const { fields, counts = new Map(), guarded = Object.keys(specs), current } = request
   async function* noteReleases(states: AsyncIterable<ProjectProgress>) {
     for await (const state of states) {
       released ??= state.released
-      stored ??= options.onStored?.()
+      stored ??= request.onStored?.()
       await stored
       yield state
     }
@@ -105,33 +105,25 @@ const storeAndStart = async (
     progress,
     context,
   })
-  const resume =
-    options.start === false
-      ? undefined
-      : await prepareResume(project, specs, options, { host, progress, context })
-  // An older node refuses fields that it does not know, so the defaults are left out.
-  let services = await send('up', {
-    services: specs,
-    ...(options.recreate === false && { recreate: false }),
-    ...(options.rollback === false && { rollback: false }),
-    ...options.settings,
-    ...options.source,
-  })
-  const replicas = findOverriddenCounts(services, specs, options)
+  const resume = request.leavesStopped
+    ? undefined
+    : await prepareResume(project, specs, { current }, { host, progress, context })
+  let services = await send('up', { services: specs, ...fields })
+  const replicas = findOverriddenCounts(services, specs, counts)
   if (Object.keys(replicas).length > 0) services = await send('scale', { replicas })
   if (await resume?.(services)) services = await send('up', { services: {} })
   await restartDependents(services)
-  return { services, released, versions }
+  return { services, released: released ?? [], versions }
 }
 
 /** An earlier `serfnode scale` outlasts an `up` with the file's number, but not `--scale`. */
 const findOverriddenCounts = (
   services: readonly ServiceView[],
   specs: Specs,
-  { scale = [] }: ApplyOptions,
+  counts: ReadonlyMap<string, number>,
 ): Record<string, number> =>
   Object.fromEntries(
-    [...new Map(scale.map(parseScale))].filter(
+    [...counts].filter(
       ([name, count]) =>
         Object.hasOwn(specs, name) &&
         services.some((service) => service.name === name && service.wanted !== count),

@@ -1,17 +1,19 @@
-import type { HostClient } from '../../connect/api/host-client.ts'
+// The steps from sending the files to checking the URLs, and which of them an `up` has.
+
+import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
 import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { toHostEngines } from '../../connect/engine/cluster-engines.ts'
 import { localRegistryLogins } from '../../connect/engine/connect.ts'
 import type { CommandError } from '../../lib/command-error.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
+import type { GitState } from '../../scheduler/releases/release.ts'
+import type { PlacementView } from '../../views/placement-view.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import { trackChanges } from '../changes/track-changes.ts'
 import type { OperationContext } from '../context.ts'
 import { removeServices, type ServiceDeps } from '../down/remove-services.ts'
-import { reportRisks } from '../hosts/report-risks.ts'
 import { lendLogins } from '../images/lend-logins.ts'
-import { reportInterrupt } from '../project/follow-project.ts'
 import { findStopFailure } from '../project/guard-releases.ts'
 import {
   readServiceFailure,
@@ -22,11 +24,16 @@ import {
 } from '../project/outcome.ts'
 import { describeDeploySource } from '../releases/deploy-source.ts'
 import type { CheckedUrl } from '../routes/check-urls.ts'
-import { confirmUrls, printUrls } from '../routes/confirm-urls.ts'
-import { type ApplyOptions, applySpecs, describeUnfinishedUp } from './apply-specs.ts'
+import { confirmUrls } from '../routes/confirm-urls.ts'
+import { applySpecs, describeUnfinishedUp, type StoreRequest } from './apply-specs.ts'
+import { describeDeploy, toChange } from './describe-changes.ts'
+import type { UpChanges } from './list-changes.ts'
+import type { ObservedUp } from './observe.ts'
 import { removeExitedOneOffs } from './orphans.ts'
 import { disownAnonymousVolumes } from './renew-volumes.ts'
-import { sendMounts, toStoredSpecs } from './specs.ts'
+import { parseScale } from './request.ts'
+import { type Specs, sendMounts, toStoredSpecs } from './specs.ts'
+import type { Step } from './step.ts'
 import {
   adviseAfterRollback,
   adviseOfNewerData,
@@ -34,169 +41,181 @@ import {
   describeProtectionChanges,
   summarizeUp,
 } from './summary.ts'
-import type { UpPlan } from './up-project.ts'
 
-/** It is called before the closing report of risks. */
-export type ShowResult = (services: ServiceView[], urls: readonly CheckedUrl[]) => Promise<void>
-
-export const executePlan = async (
-  confirmed: ConfirmedUp,
-  context: OperationContext,
-  showResult: ShowResult = async (_services, urls) => printUrls(urls, context),
-): Promise<void> => {
-  const prepared = await prepareHosts(confirmed, context)
-  const canFailOver = prepared.cluster.hosts.length > 1 && prepared.options.start !== false
-  const { services, urls } = await deployAndConfirm(prepared, canFailOver, context)
-  await showResult(services, urls)
-  if (canFailOver) await reportRisks(prepared.host, context)
-}
-
-/** Once the hosts have stored the specs, Ctrl-C does not cancel the deploy, so this prints that it continues. */
-const deployAndConfirm = async (
-  prepared: PreparedUp,
-  canFailOver: boolean,
-  context: OperationContext,
-): Promise<{ services: ServiceView[]; urls: readonly CheckedUrl[] }> => {
-  const { project, options } = prepared
-  let afterInterrupt: string | undefined
-  try {
-    const { services, failure, summary } = await deployServices(prepared, options, context, () => {
-      afterInterrupt = describeUnfinishedUp(project.name)
-    })
-    if (!context.err.hidesProgress) for (const line of summary) context.err.line(printable(line))
-    if (failure) throw failure
-    afterInterrupt = `${project.name} is deployed, and the hosts finish the rest by themselves; see: ${commandPrefix(context)} ps`
-    if (canFailOver && services.some(({ mounts }) => mounts?.some(({ copy }) => copy))) {
-      const { awaitCopies } = await import('../mounts/await-copies.ts')
-      await awaitCopies(services, prepared, context)
-    }
-    return { services, urls: await confirmUrls(prepared, options, context) }
-  } catch (error) {
-    reportInterrupt(afterInterrupt, context)
-    throw error
-  }
-}
-
-// The first half of executing a plan: all that comes before the specs are stored.
-
-export type ConfirmedUp = { plan: UpPlan; host: HostClient }
-
-export type PreparedUp = UpPlan & {
+export type Deployment = {
   host: HostClient
-  /** The project's services, if nothing that takes time has happened since they were read. */
+  specs: Specs
+  /** The project's services, until something happens that takes time. */
   current: readonly ServiceView[] | undefined
-  recordChanges(): Promise<void>
-}
-
-/** Sends the mounted files, and removes what is in the way of the new containers. */
-export const prepareHosts = async (
-  { plan, host }: ConfirmedUp,
-  context: OperationContext,
-): Promise<PreparedUp> => {
-  const { project, options, cluster, mounts, removed, renewal } = plan
-  const progress = createProgress(context.err)
-  const deps = { host, progress, context, timeoutS: options.timeout }
-  // A path whose copy fails is mounted without one, with a warning. Nothing else departs from the plan.
-  const mountPlans = await sendMounts(project, mounts, {
-    ...deps,
-    engines: toHostEngines(host, cluster),
-  })
-  const isAsPlanned = mountPlans.every((each) => mounts.plans.includes(each))
-  const specs = isAsPlanned ? plan.specs : toStoredSpecs(plan.specSources, mountPlans)
-  const configured = (plan.changes?.services ?? []).flatMap(({ name, action }) =>
-    action === 'configure' ? name : [],
-  )
-  const tracked = { name: project.name, host, deployed: Object.keys(specs), configured }
-  const recordChanges = await trackChanges(tracked, context)
-  // Orphans go first: a renamed service needs the ports and volumes of its old name.
-  if (options.removeOrphans) await removeExitedOneOffs(project.name, host)
-  await removeServices(project.name, removed, deps)
-  if (options.renewAnonVolumes) await disownAnonymousVolumes(project.name, renewal, deps)
-  progress.done()
-  const hasSent = mounts.steps.length > 0 || mounts.plans.some(({ copyFrom }) => copyFrom)
-  const isStale = hasSent || removed.length > 0 || options.renewAnonVolumes || options.oneOff
-  return { ...plan, specs, host, current: isStale ? undefined : plan.deployed, recordChanges }
-}
-
-// The second half of executing a plan: stores the specs, and waits for the services.
-
-/** The requested services as they ended up, and the error if one of them did not get ready. */
-export type UpResult = {
+  /** Prints the events of `--progress json`. */
+  recordChanges?(): Promise<void>
+  /** The requested services as they ended up, and the error if one of them did not get ready. */
   services: ServiceView[]
-  failure: CommandError | undefined
-  /** What was deployed, in lines for the user. */
-  summary: readonly string[]
+  failure?: CommandError | undefined
+  urls: readonly CheckedUrl[]
+  /** What goes on without the command from here on. */
+  afterInterrupt?: string
 }
 
-/**
- * A take-over that fails or is interrupted rejects, once Compose has the project back. For any other
- * `up`, `onCommitted` is called when the hosts would go on without this command.
- */
-export const deployServices = async (
-  prepared: PreparedUp,
-  options: ApplyOptions,
-  context: OperationContext,
-  onCommitted?: () => void,
-): Promise<UpResult> => {
-  if (!prepared.takesOver) return storeAndAwait(prepared, options, context, onCommitted)
-  const { takeOverProject } = await import('../take-over/take-over-project.ts')
-  const deploy = async (signal: AbortSignal, onStored: () => void): Promise<UpResult> => {
-    const result = await storeAndAwait(prepared, options, { ...context, signal }, onStored)
-    if (result.failure) throw result.failure
-    return result
-  }
-  return takeOverProject({ ...prepared, project: prepared.project.name }, deploy, context)
-}
+type DeployStep = Step<Deployment>
 
-const storeAndAwait = async (
-  prepared: PreparedUp,
-  options: ApplyOptions,
-  context: OperationContext,
-  onStored?: () => void,
-): Promise<UpResult> => {
-  const { project, host, cluster, specs, settings, current } = prepared
-  const deps = { host, progress: createProgress(context.err), context }
-  await lendLogins(Object.values(specs), localRegistryLogins(context.env), prepared)
-  const request = {
-    ...options,
-    current,
-    settings,
-    source: describeDeploySource(prepared, context),
-    onStored: () => {
-      onStored?.()
-      return reportProtection(prepared, deps)
+/** Only the planner has the options. */
+type DecidedUp = Omit<ObservedUp, 'options'>
+
+/** Pure. The step `deploy` stores the specs: other commands that use these steps act before or after it. */
+export const planDeploy = (
+  up: ObservedUp,
+  changes: UpChanges,
+  git: GitState | undefined,
+): DeployStep[] => {
+  const { options, specs, cluster } = up
+  const { oneOff, isAttached, timeout, waitTimeout } = options
+  const [starts, isOwnCommand] = [options.start !== false, oneOff === undefined && !isAttached]
+  const request: StoreRequest = {
+    fields: {
+      ...(options.recreate === false && { recreate: false }),
+      ...(isAttached && { rollback: false }),
+      ...up.settings,
     },
+    counts: new Map((options.scale ?? []).map(parseScale)),
+    ...(isAttached && { guarded: Object.keys(specs).filter((name) => specs[name]?.is_job) }),
+    leavesStopped: !starts,
+    timeoutS: waitTimeout,
   }
-  const { services, released, versions } = await applySpecs(project.name, specs, request, deps)
-  await prepared.recordChanges()
-  const requestedVersions = new Map([
-    ...Object.entries(specs).map(([name, { version }]) => [name, version] as const),
-    ...versions,
-  ])
-  const finished = released && { released, services, specs }
-  const requested = services.filter(({ name }) => requestedVersions.has(name))
-  const command = commandPrefix(context)
-  warnOfDependencies(requested, services, context.err, command)
-  warnOfMisplacement(requested, context.err)
-  warnOfCrashLoops(requested, context.err, command)
-  const advice = finished && [
-    ...adviseAfterRollback(finished, command),
-    ...adviseOfNewerData(finished, command),
-    ...adviseOfWaiting(finished),
-  ]
-  const failure =
-    (await readServiceFailure(deps, services, requestedVersions, advice)) ??
-    findStopFailure(options.start === false ? [] : requested, command)
-  if (!failure && released?.some(({ number }) => number > 1))
-    warnOfAbsentHosts(cluster.hosts, context.err)
-  return { services: requested, failure, summary: finished ? summarizeUp(finished) : [] }
+  const deploy = storeSpecs(up, changes, request, { git, isSummarized: isOwnCommand })
+  return [
+    sendFiles(up),
+    watchContainers(up, changes),
+    // Orphans go first: a renamed service needs the ports and volumes of its old name.
+    options.removeOrphans && removeOneOffs(up),
+    up.removed.length > 0 && removeOrphans(up, timeout),
+    options.renewAnonVolumes && renewVolumes(up, timeout),
+    (oneOff === undefined || options.services.length > 0) &&
+      (up.compose ? takeOver(up, deploy) : deploy),
+    !isAttached && requireSuccess(up),
+    isOwnCommand && starts && cluster.hosts.length > 1 && awaitFileCopies,
+    oneOff === undefined && starts && checkRoutes(up, waitTimeout),
+  ].filter((step) => typeof step === 'object')
 }
+
+const depsOf = ({ host }: Deployment, context: OperationContext, timeoutS?: number) => ({
+  host,
+  progress: createProgress(context.err),
+  context,
+  timeoutS,
+})
+
+const sendFiles = ({ project, cluster, mounts, specSources }: DecidedUp): DeployStep => ({
+  name: 'files',
+  run: async (state, context) => {
+    const engines = toHostEngines(state.host, cluster)
+    const plans = await sendMounts(project, mounts, { ...depsOf(state, context), engines })
+    // A path whose copy fails is mounted without one, with a warning. Nothing else departs from the plan.
+    if (plans.some((each) => !mounts.plans.includes(each)))
+      state.specs = toStoredSpecs(specSources, plans)
+    if (mounts.steps.length > 0 || plans.some(({ copyFrom }) => copyFrom)) state.current = undefined
+  },
+})
+
+const watchContainers = (
+  { project: { name } }: DecidedUp,
+  { services }: UpChanges,
+): DeployStep => ({
+  name: 'watch',
+  run: async (state, context) => {
+    const configured = services.flatMap((each) => (each.action === 'configure' ? each.name : []))
+    const tracked = { name, host: state.host, deployed: Object.keys(state.specs), configured }
+    state.recordChanges = await trackChanges(tracked, context)
+  },
+})
+
+const removeOneOffs = ({ project }: DecidedUp): DeployStep => ({
+  name: 'one-offs',
+  run: async ({ host }) => {
+    await removeExitedOneOffs(project.name, host)
+  },
+})
+
+const removeOrphans = (
+  { project, removed }: DecidedUp,
+  timeoutS: number | undefined,
+): DeployStep => ({
+  name: 'orphans',
+  describe: () => removed.map((name) => toChange('remove', 'Service', name, 'remove')),
+  run: async (state, context) => {
+    const deps = depsOf(state, context, timeoutS)
+    await removeServices(project.name, removed, deps).finally(deps.progress.done)
+    state.current = undefined
+  },
+})
+
+const renewVolumes = (
+  { project, renewal }: DecidedUp,
+  timeoutS: number | undefined,
+): DeployStep => ({
+  name: 'volumes',
+  run: async (state, context) => {
+    const deps = depsOf(state, context, timeoutS)
+    await disownAnonymousVolumes(project.name, renewal, deps).finally(deps.progress.done)
+    state.current = undefined
+  },
+})
+
+type StoringStep = DeployStep & {
+  run(state: Deployment, context: OperationContext, onStored?: () => void): Promise<string[]>
+}
+
+/** Stores the specs, and waits for the services. */
+const storeSpecs = (
+  { project, cluster, removed }: DecidedUp,
+  changes: UpChanges,
+  request: StoreRequest,
+  { git, isSummarized }: { git: GitState | undefined; isSummarized: boolean },
+): StoringStep => ({
+  name: 'deploy',
+  describe: () => describeDeploy(changes),
+  run: async (state: Deployment, context: OperationContext, onStored?: () => void) => {
+    const { host, specs, current } = state
+    const deps = depsOf(state, context)
+    await lendLogins(Object.values(specs), localRegistryLogins(context.env), { host, cluster })
+    const fields = { ...request.fields, ...describeDeploySource({ git, removed }, context) }
+    const confirmStored = (): Promise<void> => {
+      if (onStored) onStored()
+      else state.afterInterrupt = describeUnfinishedUp(project.name)
+      return reportProtection(specs, cluster, deps)
+    }
+    const stored = { ...request, fields, current, onStored: confirmStored }
+    const { services, released, versions } = await applySpecs(project.name, specs, stored, deps)
+    await state.recordChanges?.()
+    const requested = new Map([
+      ...Object.entries(specs).map(([name, { version }]) => [name, version] as const),
+      ...versions,
+    ])
+    const [finished, command] = [{ released, services, specs }, commandPrefix(context)]
+    state.services = services.filter(({ name }) => requested.has(name))
+    warnOfDependencies(state.services, services, context.err, command)
+    warnOfMisplacement(state.services, context.err)
+    warnOfCrashLoops(state.services, context.err, command)
+    const advice = [
+      ...adviseAfterRollback(finished, command),
+      ...adviseOfNewerData(finished, command),
+      ...adviseOfWaiting(finished),
+    ]
+    state.failure =
+      (await readServiceFailure(deps, services, requested, advice)) ??
+      findStopFailure(request.leavesStopped ? [] : state.services, command)
+    if (!state.failure && released.some(({ number }) => number > 1))
+      warnOfAbsentHosts(cluster.hosts, context.err)
+    return isSummarized ? summarizeUp(finished) : []
+  },
+})
 
 const reportProtection = async (
-  { specs, cluster }: PreparedUp,
+  specs: Specs,
+  { custody }: PlacementView,
   { host, progress, context }: ServiceDeps,
 ): Promise<void> => {
-  const previous = cluster.custody?.protections ?? []
+  const previous = custody?.protections ?? []
   if (previous.length === 0 && !Object.values(specs).some(({ standby }) => standby)) return
   const { protections = [] } = (await host.hosts()).custody ?? {}
   const volumes = Object.values(specs).flatMap(({ placement }) => placement.volumes)
@@ -204,3 +223,42 @@ const reportProtection = async (
   for (const line of describeProtectionChanges(volumes, previous, protections))
     context.err.line(printable(line))
 }
+
+/** If `deploy` fails or is interrupted, this rejects once Docker Compose has the project back. */
+const takeOver = ({ project }: DecidedUp, deploy: StoringStep): DeployStep => ({
+  ...deploy,
+  run: async (state, context) => {
+    const { takeOverProject } = await import('../take-over/take-over-project.ts')
+    const run = async (signal: AbortSignal, onStored: () => void): Promise<string[]> => {
+      const summary = await deploy.run(state, { ...context, signal }, onStored)
+      if (state.failure) throw state.failure
+      return summary
+    }
+    return takeOverProject({ ...state, project: project.name }, run, context)
+  },
+})
+
+const requireSuccess = ({ project }: DecidedUp): DeployStep => ({
+  name: 'outcome',
+  run: async (state, context) => {
+    if (state.failure) throw state.failure
+    state.afterInterrupt = `${project.name} is deployed, and the hosts finish the rest by themselves; see: ${commandPrefix(context)} ps`
+  },
+})
+
+const awaitFileCopies: DeployStep = {
+  name: 'copies',
+  run: async (state, context) => {
+    if (!state.services.some(({ mounts }) => mounts?.some(({ copy }) => copy))) return
+    const { awaitCopies } = await import('../mounts/await-copies.ts')
+    await awaitCopies(state.services, state, context)
+  },
+}
+
+const checkRoutes = (up: DecidedUp, timeoutS: number | undefined): DeployStep => ({
+  name: 'urls',
+  run: async (state, context) => {
+    const host = createHostClient(state.host.docker, state.host.id, context.signal)
+    state.urls = await confirmUrls({ ...up, specs: state.specs, host }, timeoutS, context)
+  },
+})

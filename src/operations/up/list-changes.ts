@@ -1,4 +1,5 @@
 // What an `up` changes, which the real one and its dry run both print. Pure.
+
 import { primaryContainerName } from '../../connect/nodes/nodes.ts'
 import type { ContainerSummary } from '../../drivers/docker/client.ts'
 import type { ServicePreview } from '../../scheduler/releases/preview.ts'
@@ -12,13 +13,13 @@ import {
   listSpecSettings,
   type SettingView,
 } from '../../views/setting-view.ts'
+import type { ImageStep } from '../images/image-recorder.ts'
 import { hookImages, mainImage, mountedImages } from '../images/service-images.ts'
 import { needsResume } from '../lifecycle/resume-replicas.ts'
 import { describeMountChanges } from '../mounts/judge-mounts.ts'
 import { listTakenOver } from '../take-over/check-take-over.ts'
 import { NO_CLUSTER, type ObservedUp, type UpPreview } from './observe.ts'
 import { findOrphans, ignoresOrphans } from './orphans.ts'
-import type { ImageStep } from './prepare-steps.ts'
 import type { Specs } from './specs.ts'
 
 /** What `up --dry-run --json` prints. */
@@ -26,6 +27,8 @@ export type UpChanges = {
   project: string
   /** This host has no node yet, so the node's own checks are missing. */
   starts_node: boolean
+  /** Its node would get the version of this command first. */
+  upgrades_node?: true
   images: readonly ImageStep[]
   /** Only in a take-over: the containers of Docker Compose that go, and their volumes, which stay. */
   take_over?: readonly { container: string; volumes: readonly string[] }[]
@@ -35,19 +38,15 @@ export type UpChanges = {
   services: readonly ServicePlan[]
   /** The services that are no longer in the file. */
   orphans: readonly { name: string; is_removed: boolean }[]
-  /** Absent if the node is too old to tell. */
-  settings?: readonly SettingChange[]
-  /** They had a value in the deployed release. */
+  settings: readonly SettingChange[]
   /** Each says that a container would get other data than it has. Absent if there is none. */
   mount_warnings?: readonly string[]
 }
 
-/** Undefined if the node cannot tell. */
-export const listChanges = (up: ObservedUp): UpChanges | undefined => {
+export const listChanges = (up: ObservedUp): UpChanges => {
   const { project, options, specs, settings, deployed, pendingImages: images } = up
   const isFirst = up.cluster === NO_CLUSTER
-  const preview = isFirst ? previewWithoutNode(up) : up.preview
-  if (!preview) return undefined
+  const preview = up.preview ?? previewWithoutNode(up)
   const orphans = ignoresOrphans(project, options) ? [] : findOrphans(project, deployed)
   const awaitingImage = options.recreate === false ? [] : findUsers(project, specs, images)
   const renewed = up.renewal.removed
@@ -57,20 +56,25 @@ export const listChanges = (up: ObservedUp): UpChanges | undefined => {
   return {
     project: project.name,
     starts_node: isFirst,
+    ...(up.node.isUpgradeDue && { upgrades_node: true }),
     images,
     ...(up.compose && { take_over: listTakenOver(up).map(describeTakenOver) }),
     networks: findNewNetworks(services, up),
     volumes: preview.volumes,
     services,
     orphans: orphans.map((name) => ({ name, is_removed: up.removed.includes(name) })),
-    ...(preview.deployed && {
-      settings: findSettingChanges(preview.deployed.settings, nextSettings),
-    }),
+    settings: preview.deployed ? findSettingChanges(preview.deployed.settings, nextSettings) : [],
     ...(mountWarnings.length > 0 && { mount_warnings: mountWarnings }),
   }
 }
 
-const previewWithoutNode = ({ specs, settings: { ingress }, local }: ObservedUp): UpPreview => {
+/** Also for a `run` that deploys nothing. */
+const previewWithoutNode = ({
+  specs,
+  settings: { ingress },
+  local,
+  cluster,
+}: ObservedUp): UpPreview => {
   const mounted = Object.values(specs).flatMap(({ replicas, placement }) =>
     replicas > 0 ? placement.volumes : [],
   )
@@ -84,7 +88,7 @@ const previewWithoutNode = ({ specs, settings: { ingress }, local }: ObservedUp)
       ...listSpecSettings(Object.entries(specs)),
       ...listRouteSettings(routes, ingress?.acme_dns),
     ],
-    deployed: { services: [], settings: [], variables: [] },
+    ...(cluster === NO_CLUSTER && { deployed: { services: [], settings: [], variables: [] } }),
   }
 }
 

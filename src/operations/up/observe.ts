@@ -1,16 +1,22 @@
-// What `up` finds out before it gets any image.
+// What `up` finds out in each of its rounds. It changes nothing.
 
 import { randomUUID } from 'node:crypto'
-import type { HostClient } from '../../connect/api/host-client.ts'
+import { createHostClient } from '../../connect/api/host-client.ts'
 import { isRefusal } from '../../connect/api/node-error.ts'
 import type { PostRoutes } from '../../connect/api/routes.ts'
 import { type RememberedHost, requireCluster } from '../../connect/clusters/cluster-store.ts'
-import type { ContainerSummary } from '../../drivers/docker/client.ts'
+import { refuseOldHosts } from '../../connect/nodes/refuse-old-hosts.ts'
+import type { ContainerSummary, Docker } from '../../drivers/docker/client.ts'
+import type { Progress } from '../../lib/terminal/progress.ts'
 import type { ProjectSettings } from '../../spec/service/project-settings.ts'
-import { isJob } from '../../spec/service/service-spec.ts'
+import { isJob, type ServiceSpec } from '../../spec/service/service-spec.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import type { ServiceView } from '../../views/service-view.ts'
-import { type ClusterConnection, mayBeInCluster } from '../images/cluster-images.ts'
+import type { OperationContext } from '../context.ts'
+import { awaitCluster } from '../hosts/await-cluster.ts'
+import { type ObservedHostNode, observeHostNode } from '../hosts/host-node.ts'
+import type { ClusterConnection } from '../images/cluster-images.ts'
+import type { ImageStep } from '../images/image-recorder.ts'
 import type { ObservedMounts } from '../mounts/judge-mounts.ts'
 import { findPortConflict, type PortConflict } from '../ports/check-ports.ts'
 import { observeRoutes, type RouteFacts, toIngressRequest } from '../routes/resolve-ingress.ts'
@@ -26,6 +32,7 @@ import {
   type LocalNetwork,
   readLocalNetworks,
 } from './guards/networks.ts'
+import type { UpVerdict } from './guards/verdict.ts'
 import {
   observeStaleVolumes,
   observeVolumes,
@@ -33,15 +40,28 @@ import {
   type VolumeFacts,
 } from './guards/volumes.ts'
 import { findOrphans } from './orphans.ts'
-import type { ImageStep } from './prepare-steps.ts'
-import { connectToNoCluster, type ObserveDeps } from './prepare-steps.ts'
 import { observeRenewal, type Renewal } from './renew-volumes.ts'
 import type { ClusterRequest, UpRequest } from './request.ts'
 import { parseScale } from './request.ts'
 import type { Specs } from './specs.ts'
-import { observeServices, type SpecSources, toStoredSpecs } from './specs.ts'
+import { observeServices, type ProjectImages, type SpecSources, toStoredSpecs } from './specs.ts'
+
+/** What the steps of the first two rounds provide. */
+export type Preparation = {
+  docker: Docker
+  progress: Progress
+  /** To `NO_CLUSTER` without a node, and a promise while the first one starts. */
+  connection: ClusterConnection | Promise<ClusterConnection>
+  images?: ProjectImages
+  /** Those that a dry run has not pulled or built. */
+  pendingImages: readonly ImageStep[]
+  backupJob?: ServiceSpec
+}
 
 export type ObservedEngine = UpRequest & {
+  node: ObservedHostNode
+  /** For the folders that still have the files of a recipe. */
+  copiedRecipes: readonly UpVerdict[]
   containers: readonly ContainerSummary[]
   /** Undefined unless Docker Compose has the project on this engine. */
   compose: ComposeState | undefined
@@ -61,28 +81,66 @@ export type ObservedCluster = ObservedEngine &
 
 export const observeEngine = async (
   request: UpRequest,
-  { docker, context }: ObserveDeps,
+  context: OperationContext,
 ): Promise<ObservedEngine> => {
+  const { project } = request
+  const docker = await context.docker()
   const containers = await docker.listContainers({ all: true })
-  const compose = await observeCompose(request.project, containers, context)
-  return { ...request, containers, compose }
+  const node = await observeHostNode(docker, containers, context)
+  const compose = await observeCompose(project, containers, context)
+  const hasRecipe = Object.values(project.services).some(
+    (each) => each.build && each['x-serfnode']?.members,
+  )
+  const copiedRecipes = hasRecipe
+    ? (await import('../migrations/recipes/copied-recipes.ts')).warnOfCopiedRecipes(
+        project,
+        context.cwd,
+      )
+    : []
+  return { ...request, containers, node, compose, copiedRecipes }
 }
 
-/** `connection` is undefined if there is no cluster. The first node then starts while `up` gets the images. */
+export const connectToCluster = async (
+  docker: Docker,
+  id: string,
+  signal: AbortSignal,
+): Promise<ClusterConnection> => {
+  const host = createHostClient(docker, id, signal)
+  const cluster = await awaitCluster(host)
+  refuseOldHosts(cluster.hosts)
+  return { host, cluster }
+}
+
+export const openPreparation = async (
+  { node: { container, needsStart }, options }: ObservedEngine,
+  { progress, context }: { progress: Progress; context: OperationContext },
+): Promise<Preparation> => {
+  const [docker, { signal }] = [await context.docker(), context]
+  // A dry run does not recover an interrupted replacement, and asks the node as it is.
+  const connection =
+    container?.State.Running && (!needsStart || options.dryRun)
+      ? await connectToCluster(docker, container.Id, signal)
+      : {
+          host: { ...createHostClient(docker, '', signal), services: async () => [] },
+          cluster: NO_CLUSTER,
+        }
+  return { docker, progress, connection, pendingImages: [] }
+}
+
 export const observeCluster = async (
   engine: ObservedEngine,
-  { docker, connect, context }: ObserveDeps,
-): Promise<{ observed: ObservedCluster; connection: ClusterConnection | undefined }> => {
-  const { project, narrowed, options, containers } = engine
-  const { env, signal, engine: target } = context
-  const isInCluster = await mayBeInCluster(docker, containers, env)
-  const connection = isInCluster ? await connect(containers) : connectToNoCluster(docker, signal)
+  prepared: Preparation,
+  context: OperationContext,
+): Promise<ObservedCluster> => {
+  const { project, narrowed, options } = engine
+  const { env, engine: target } = context
+  const [{ docker }, connection] = [prepared, await prepared.connection]
   const request = { ...engine, cluster: connection.cluster }
   let preview: Promise<UpPreview | undefined> | undefined
   const readStored = () => (preview ??= readPreview(connection, project.name))
   const logins = target.cluster && (await requireCluster(target.cluster.name, env)).hosts
   const isAsking = options.asksAboutOrphans && canAsk(context)
-  const observed = {
+  return {
     ...request,
     logins,
     otherHosts: await observeOtherHosts(request, connection.host, context),
@@ -93,10 +151,7 @@ export const observeCluster = async (
       ? findOrphans(project, await readProjectServices(connection, project.name))
       : [],
   }
-  return { observed, connection: isInCluster ? connection : undefined }
 }
-
-// Gets the images, makes the specs, and finds out what deploying them would meet and change.
 
 type AgreedCluster = ObservedCluster & { agreedRemovals: readonly string[] }
 
@@ -128,27 +183,25 @@ type Previewed = {
 
 export const observeDeploy = async (
   before: AgreedCluster,
-  existing: ClusterConnection | undefined,
-  deps: ObserveDeps,
-): Promise<{ observed: ObservedUp; host: HostClient }> => {
-  const { project, selected, options, containers } = before
-  const node = existing ?? deps.connect(containers)
-  const serviceDeps = { ...deps, connection: existing, node, isTakeOver: Boolean(before.compose) }
-  const [connection, { drafts, mounts }] = await Promise.all([
-    node,
-    observeServices(project, selected, options, chooseConverter(before), serviceDeps),
-  ])
+  { docker, progress, images, pendingImages, backupJob, ...prepared }: Preparation,
+  context: OperationContext,
+): Promise<ObservedUp> => {
+  const { project, options } = before
+  const connection = await prepared.connection
   const { host, cluster } = connection
+  const deps = { ...connection, docker, progress, context, isTakeOver: Boolean(before.compose) }
+  const { drafts, mounts } = await observeServices(
+    project,
+    images!,
+    options,
+    chooseConverter(before),
+    deps,
+  )
   const hasJob = drafts.services.some(({ spec }) => isJob(spec))
   const needsServices =
     options.removeOrphans || options.deps === false || (options.rerunsJobs === false && hasJob)
   const deployed = needsServices ? await readProjectServices(connection, project.name) : []
   const removed = options.removeOrphans ? findOrphans(project, deployed) : before.agreedRemovals
-  const backupJob =
-    before.backup &&
-    (await (
-      await import('../backup/backup-job.ts')
-    ).observeBackupJob(project, before.backup, connection, deps))
   const specSources = { project, options, drafts, mounts, deployed, backupJob, nonce: randomUUID() }
   const specs = toStoredSpecs(specSources, mounts.plans)
   const { ingress, problems } = toIngressRequest(before, specs)
@@ -168,10 +221,10 @@ export const observeDeploy = async (
           connection,
         )
       : new Map()
-  const observed = {
+  return {
     ...up,
     specSources,
-    pendingImages: deps.listPendingImages(),
+    pendingImages,
     mounts,
     staleVolumes: await observeStaleVolumes(specs, connection),
     routing,
@@ -180,7 +233,6 @@ export const observeDeploy = async (
     cutCallers,
     ...previewed,
   }
-  return { observed, host }
 }
 
 type PreviewRequest = Pick<

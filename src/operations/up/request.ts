@@ -133,8 +133,8 @@ export type UpOptions = ProjectOptions &
     deps?: boolean
     recreate?: boolean
     start?: boolean
-    /** As Compose does, in place of a rolling update. */
-    replacesAtOnce?: boolean
+    /** In the foreground, as in Compose: no rolling update, no rollback, and it outlasts another command's change. */
+    isAttached?: boolean
     forceRecreate?: boolean
     alwaysRecreateDeps?: boolean
     renewAnonVolumes?: boolean

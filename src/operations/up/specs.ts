@@ -1,3 +1,4 @@
+import { type ServiceImages } from '../images/project-images.ts'
 import { toHostEngines } from '../../connect/engine/cluster-engines.ts'
 import { resolveEngineAddress } from '../../connect/engine/connect.ts'
 import { CommandError } from '../../lib/command-error.ts'
@@ -29,13 +30,15 @@ import { withVariableNames } from '../variables/variable-sources.ts'
 import { findCallers } from './guards/networks.ts'
 import { parseScale, type UpOptions } from './request.ts'
 
-type SpecDeps = ProjectImageDeps & {
-  /** Unlike `connection`, also that to a node which is still starting. */
-  node: ClusterConnection | Promise<ClusterConnection>
-  /** The project without the overrides of `compose run`. */
-  asWritten?: LoadedProject
-  isTakeOver?: boolean
-}
+type SpecDeps = Pick<ProjectImageDeps, 'docker' | 'progress' | 'context'> &
+  ClusterConnection & {
+    /** The project without the overrides of `compose run`. */
+    asWritten?: LoadedProject
+    isTakeOver?: boolean
+  }
+
+/** `configured` is the project with what Docker's client configuration adds. */
+export type ProjectImages = { configured: LoadedProject; images: Map<string, ServiceImages> }
 
 export type SpecConverter = (
   project: LoadedProject,
@@ -50,15 +53,13 @@ export type SpecDrafts = {
   services: readonly { name: string; inputs: ServiceInputs; spec: ServiceSpec }[]
 }
 
-/** Gets the images of the named services, converts them, and looks at their mounts. */
-export const observeServices = async (
+/** Pulls and builds. Unlike `connection`, `node` is also that to a first node, which is still starting. */
+export const getServiceImages = async (
   loaded: LoadedProject,
   names: readonly string[],
-  options: ProjectImageOptions &
-    Pick<ChangeRules, 'allowNewFolders' | 'allowNewVolumes' | 'recreate'> & { oneOff?: string },
-  convert: SpecConverter,
-  deps: SpecDeps,
-): Promise<{ drafts: SpecDrafts; mounts: ObservedMounts }> => {
+  options: ProjectImageOptions & { oneOff?: string },
+  deps: ProjectImageDeps & { node: ClusterConnection | Promise<ClusterConnection> },
+): Promise<ProjectImages> => {
   await checkImageMounts(loaded, names, deps.docker)
   const configured = await applyClientConfig(loaded, deps.context)
   const reporting = {
@@ -69,15 +70,25 @@ export const observeServices = async (
   const images = await withImageReports(deps.docker, reporting, (docker) =>
     prepareProjectImages(configured, names, options, { ...deps, docker }),
   )
+  return { configured, images }
+}
+
+/** Converts the services that have `images`, and looks at their mounts. */
+export const observeServices = async (
+  loaded: LoadedProject,
+  { configured, images }: ProjectImages,
+  options: Pick<ChangeRules, 'allowNewFolders' | 'allowNewVolumes' | 'recreate'>,
+  convert: SpecConverter,
+  deps: SpecDeps,
+): Promise<{ drafts: SpecDrafts; mounts: ObservedMounts }> => {
+  const names = [...images.keys()]
   const project = await withLocalResources(configured, names, deps.docker)
   const readPaths = new Set<string>()
   const services = await Promise.all(
-    names.map(async (name) => {
+    [...images].map(async ([name, serviceImages]) => {
       const variables = (label: string) => variablesFor(loaded, label)
       const files = await readServiceFiles(project, name, variables, (path) => readPaths.add(path))
       const templates = await readTemplates(loaded, name)
-      const serviceImages = images.get(name)
-      if (!serviceImages) throw new Error(`no image for ${name}`)
       const inputs = { ...serviceImages, files, templates }
       const spec = convert(project, name, inputs)
       checkExtensions(loaded, name, spec)
@@ -87,9 +98,8 @@ export const observeServices = async (
   checkTotalFileSize(services.map(({ spec }) => spec))
 
   const { observeMounts } = await import('../mounts/observe-mounts.ts')
-  const { host, cluster } = await deps.node
   const isLocalEngine = (await resolveEngineAddress(deps.context)).type === 'unix'
-  const { asWritten, isTakeOver = false } = deps
+  const { host, cluster, asWritten, isTakeOver = false } = deps
   const mounts = await observeMounts(
     asWritten ?? loaded,
     Object.fromEntries(
@@ -99,7 +109,7 @@ export const observeServices = async (
       ]),
     ),
     { ...options, isTakeOver, isOneOff: asWritten !== undefined },
-    { ...deps, host, cluster, engines: toHostEngines(host, cluster), isLocalEngine },
+    { ...deps, engines: toHostEngines(host, cluster), isLocalEngine },
   )
   const linkWarnings = [
     ...(await describeOutsideLinks([...readPaths], loaded)),
@@ -199,7 +209,7 @@ export const adjustSpec = (
     config_hash: spec.version,
   }),
   ...(options.timeout !== undefined && { replace_timeout: options.timeout }),
-  ...(options.replacesAtOnce && !spec.members && { replaces_at_once: true }),
+  ...(options.isAttached && !spec.members && { replaces_at_once: true }),
   ...(options.allowOutage && spec.members && { members: { ...spec.members, allows_outage: true } }),
   ...(options.start === false && { no_start: true }),
 })

@@ -1,111 +1,114 @@
-// `up`, which `create`, `compose scale` and the dependencies of `run` use too.
+// `up`, which `create`, `compose scale` and the dependencies of `run` use too. It goes three rounds of
+// observing, judging and planning steps, because each needs what the steps of the last have done.
+
+import { observeCluster } from './observe.ts'
+import { judgeCluster, judgeEngine } from './guards/rules.ts'
+import { readRequest } from './request.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
-import type { GitState } from '../../scheduler/releases/release.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
+import type { ServiceView } from '../../views/service-view.ts'
 import type { OperationContext } from '../context.ts'
+import { reportRisks } from '../hosts/report-risks.ts'
+import { reportInterrupt } from '../project/follow-project.ts'
 import { readGitState } from '../releases/git-state.ts'
-import { type ConfirmedUp, executePlan, type ShowResult } from './deploy-steps.ts'
-import { listPlanNotes, summarizePlan } from './describe-changes.ts'
-import { judgeCluster, judgeDeploy, judgeEngine } from './guards/rules.ts'
-import { confirmVerdicts, type UpVerdict } from './guards/verdict.ts'
+import type { CheckedUrl } from '../routes/check-urls.ts'
+import { printUrls } from '../routes/confirm-urls.ts'
+import { type Deployment, planDeploy } from './deploy-steps.ts'
+import { describeUnchanged } from './describe-changes.ts'
+import { judgeDeploy } from './guards/rules.ts'
+import { confirmVerdicts } from './guards/verdict.ts'
 import { listChanges, type UpChanges } from './list-changes.ts'
-import { type ObservedUp, observeCluster, observeDeploy, observeEngine } from './observe.ts'
-import { createRealMeans } from './prepare-steps.ts'
+import {
+  type ObservedUp,
+  observeDeploy,
+  observeEngine,
+  openPreparation,
+  type Preparation,
+} from './observe.ts'
+import { planPreparation, planReturn } from './prepare-steps.ts'
 import type { UpOptions } from './request.ts'
-import { readRequest } from './request.ts'
+import {
+  type Change,
+  describeSteps,
+  formatChange,
+  mergeChanges,
+  runSteps,
+  type Step,
+} from './step.ts'
+
+export type UpPlan = {
+  up: ObservedUp
+  /** What `up --dry-run --json` prints. */
+  report: UpChanges
+  /** What the steps describe. In a dry run, also those of the earlier rounds. */
+  changes: readonly Change[]
+  steps: Step<Deployment>[]
+  state: Deployment
+}
+
+/** It is called before the closing report of risks. */
+export type ShowResult = (services: ServiceView[], urls: readonly CheckedUrl[]) => Promise<void>
 
 /** Brings the selected services to the state that the file describes. */
 export const upProject = async (
   project: LoadedProject,
   options: UpOptions,
   context: OperationContext,
-  showResult?: ShowResult,
-): Promise<void> => executePlan(await agreeOnPlan(project, options, context), context, showResult)
+  showResult: ShowResult = async (_services, urls) => printUrls(urls, context),
+): Promise<void> => {
+  const plan = await agreeOnPlan(project, options, context)
+  const { up, state } = plan
+  await runSteps(plan, context).catch((error: unknown) => {
+    reportInterrupt(state.afterInterrupt, context)
+    throw error
+  })
+  await showResult(state.services, state.urls)
+  if (up.cluster.hosts.length > 1 && options.start !== false) await reportRisks(state.host, context)
+}
 
-/** Changes no service, and sends no file. `--dry-run` ends here. */
+/** Changes no service, and sends no file. A dry run changes nothing, and ends here. */
 export const agreeOnPlan = async (
   project: LoadedProject,
   options: UpOptions,
   context: OperationContext,
-): Promise<ConfirmedUp> => {
-  const { observed, host } = await observeUp(project, options, context)
-  const plan = planUp(observed)
-  await confirmPlan(plan, context)
-  return { plan, host }
-}
-
-const confirmPlan = async (
-  { verdicts, changes, options }: UpPlan,
-  context: OperationContext,
-): Promise<void> => {
+): Promise<UpPlan> => {
   const { err } = context
-  await confirmVerdicts(verdicts, { progress: createProgress(err), context })
-  // A dry run prints the changes itself, as its output.
-  if (!changes || options.dryRun || err.hidesProgress) return
-  const notes = options.oneOff === undefined ? listPlanNotes(changes) : []
-  for (const line of [...summarizePlan(changes), ...notes]) err.line(printable(line))
-}
-
-// The first step of `up`. It looks in three rounds, because some guards must stop `up` before it
-// starts a node, and others before a build or pull moves the name of an image.
-
-export const observeUp = async (
-  project: LoadedProject,
-  options: UpOptions,
-  context: OperationContext,
-) => {
   // Read now, because the user may edit or commit during a long build.
   const git = options.dryRun ? undefined : readGitState(project.source.directory, context)
   const request = await readRequest(project, options)
-  const docker = await context.docker()
-  const progress = createProgress(context.err)
-  if (Object.values(project.services).some((each) => each.build && each['x-serfnode']?.members)) {
-    const { warnOfCopiedRecipes } = await import('../migrations/recipes/copied-recipes.ts')
-    await confirmVerdicts(warnOfCopiedRecipes(project, context.cwd), { progress, context })
-  }
-  const means = options.dryRun
-    ? (await import('./prepare-steps.ts')).createDryRunMeans(project, docker, context)
-    : createRealMeans(docker, progress, context)
-  const deps = { ...means, progress, context }
+  const deps = { progress: createProgress(err), context }
+  const changes: Change[] = []
 
-  const engine = await observeEngine(request, deps)
+  const engine = await observeEngine(request, context)
   await confirmVerdicts(judgeEngine(engine), deps)
+  const prepared = await openPreparation(engine, deps)
+  const take = async (steps: Step<Preparation>[]): Promise<void> => {
+    if (options.dryRun) changes.push(...(await describeSteps(steps, prepared)))
+    else await runSteps({ steps, state: prepared }, context)
+  }
+  await take(planReturn(engine, context.env))
 
-  const { observed: cluster, connection } = await observeCluster(engine, deps)
+  const cluster = await observeCluster(engine, prepared, context)
   const agreed = await confirmVerdicts(judgeCluster(cluster), deps)
+  await take(planPreparation(cluster, context))
 
   const agreedRemovals = agreed.flatMap(({ removes = [] }) => removes)
-  const { observed, host } = await observeDeploy({ ...cluster, agreedRemovals }, connection, deps)
-  progress.done()
-  return { observed: { ...observed, git: await git }, host }
-}
+  const up = await observeDeploy({ ...cluster, agreedRemovals }, prepared, context)
+  deps.progress.done()
+  await confirmVerdicts(judgeDeploy(up), deps)
+  const report = listChanges(up)
+  const steps = planDeploy(up, report, await git)
+  const { host } = await prepared.connection
+  // `run` has its own image to get before the services are deployed.
+  const current = options.oneOff === undefined ? up.deployed : undefined
+  const state: Deployment = { host, specs: up.specs, current, services: [], urls: [] }
+  changes.push(...(await describeSteps(steps, state)))
 
-/** All that `up` says and does. Its execution reads nothing else of the observation. */
-export type UpPlan = Pick<
-  ObservedUp,
-  | 'project'
-  | 'options'
-  | 'cluster'
-  | 'specs'
-  | 'specSources'
-  | 'settings'
-  | 'mounts'
-  | 'removed'
-  | 'renewal'
-  | 'deployed'
-> & {
-  verdicts: readonly UpVerdict[]
-  /** What `up` and its dry run print. Undefined if the node cannot tell. */
-  changes: UpChanges | undefined
-  /** Docker Compose has the project on this host. */
-  takesOver: boolean
-  git: GitState | undefined
+  // A dry run prints the changes itself, as its output.
+  if (!options.dryRun && !err.hidesProgress) {
+    for (const change of mergeChanges(changes)) err.line(printable(`will ${formatChange(change)}`))
+    if (options.oneOff === undefined) for (const line of describeUnchanged(report)) err.line(line)
+  }
+  return { up, report, changes, steps, state }
 }
-
-export const planUp = (observed: ObservedUp & Pick<UpPlan, 'git'>): UpPlan => ({
-  ...observed,
-  verdicts: judgeDeploy(observed),
-  changes: listChanges(observed),
-  takesOver: observed.compose !== undefined,
-})

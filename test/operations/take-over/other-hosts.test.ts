@@ -9,7 +9,8 @@ import {
   checkComposeOnOtherHosts,
   observeOtherHosts,
 } from '../../../src/operations/take-over/other-hosts.ts'
-import { connectToNoCluster } from '../../../src/operations/up/prepare-steps.ts'
+import { NO_CLUSTER } from '../../../src/operations/up/observe.ts'
+import { createHostClient } from '../../../src/connect/api/host-client.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
 import type { PlacementView } from '../../../src/views/placement-view.ts'
 import { createStockedHost, hostView, serviceView } from '../../cli/stocked-host.ts'
@@ -49,7 +50,7 @@ const createCluster = async (t: TestContext) => {
     const err = createScreen({ write: (text: string) => (output += text) } as never, {})
     const context = { ...base, err }
     const { host, cluster } = isAlone
-      ? connectToNoCluster(local.docker, base.signal)
+      ? { host: createHostClient(local.docker, '', base.signal), cluster: NO_CLUSTER }
       : {
           host: createHostClient(local.docker, node, base.signal),
           cluster: local.placement as PlacementView,

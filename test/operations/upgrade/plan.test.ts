@@ -2,7 +2,6 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { VERSION } from '../../../src/lib/version.ts'
 import { CONTENT_LABEL, PACKAGES_LABEL } from '../../../src/operations/base-image/build-identity.ts'
-import { describeOutdatedHosts } from '../../../src/operations/hosts/host-versions.ts'
 import {
   describePlan,
   planHosts,
@@ -133,17 +132,3 @@ describe('the plan of an upgrade', () => {
   })
 })
 
-test('up names the hosts of an older version, and the command', () => {
-  const hosts = [
-    { name: 'h1', version: VERSION },
-    { name: 'h2', capabilities: capabilitiesOf('current') },
-    { name: 'h3', left: true },
-    { name: 'h4' },
-    { name: 'h5', version: '1.0.1' },
-  ] as unknown as HostView[]
-  assert.equal(describeOutdatedHosts(hosts.slice(0, 3), 'serfnode'), undefined)
-  assert.match(
-    describeOutdatedHosts(hosts, 'serfnode -c shop') ?? '',
-    /on h4, h5 is older.*: serfnode -c shop upgrade$/,
-  )
-})

@@ -15,8 +15,8 @@ import { describeUpdates } from '../../hosts/host-versions.ts'
 import { unique } from '../../mounts/path-facts.ts'
 import { assertSameProject } from '../../project/same-project.ts'
 import type { Consent } from '../../streams/confirm.ts'
-import { prepareHosts } from '../../up/deploy-steps.ts'
 import type { Specs } from '../../up/specs.ts'
+import { runSteps } from '../../up/step.ts'
 import { agreeOnPlan } from '../../up/up-project.ts'
 import { describeGaps } from '../backup-catalog.ts'
 import { type BackupWorker, openWorker, requireBackupSettings } from '../open-worker.ts'
@@ -81,17 +81,12 @@ export const openRestore = async (
     source,
     actions: createRestoreActions(project, host, worker, context),
     hasLeftData: (paths) => hasLeftData({ ...project, volumes }, paths, context),
-    makeSpecs: async (services) =>
-      (
-        await prepareHosts(
-          await agreeOnPlan(
-            project,
-            { services: [...services], rerunsJobs: false, allowNewVolumes: true },
-            quiet,
-          ),
-          context,
-        )
-      ).specs,
+    makeSpecs: async (services) => {
+      const options = { services: [...services], rerunsJobs: false, allowNewVolumes: true }
+      const plan = await agreeOnPlan(project, options, quiet)
+      await runSteps(plan, context, 'deploy')
+      return plan.state.specs
+    },
   }
 }
 

@@ -14,7 +14,7 @@ import { refuseImpossibleRenewal } from '../renew-volumes.ts'
 import { checkNetworks, refuseCutCallers } from './networks.ts'
 import { refuseSelectionConflicts } from './selection.ts'
 import { refusal, type UpVerdict } from './verdict.ts'
-import { refuseNewerKeys } from './versions.ts'
+import { refuseNewerKeys, warnOfOtherVersions } from './versions.ts'
 import {
   refuseDuplicateVolumes,
   refuseMissingVolumes,
@@ -38,10 +38,14 @@ const passOnRefusalOfNode = ({ previewRefusal }: ObservedUp): UpVerdict[] =>
   previewRefusal ? [refusal(previewRefusal)] : []
 
 /** Before `up` starts a node. */
-export const judgeEngine = applyRules<ObservedEngine>([checkTakeOver])
+export const judgeEngine = applyRules<ObservedEngine>([
+  ({ copiedRecipes }) => copiedRecipes,
+  checkTakeOver,
+])
 
-/** Before `up` builds or pulls. */
+/** Before `up` upgrades the node, builds or pulls. */
 export const judgeCluster = applyRules<ObservedCluster>([
+  warnOfOtherVersions,
   checkComposeOnOtherHosts,
   refuseMissingVolumes,
   refuseDuplicateVolumes,
