@@ -1,5 +1,6 @@
 // A host runs a system service from the image of its own node. The reconciler gets a version that
 // includes this image, so a new node replaces the container. Other hosts hear the record's version.
+import { mapValues } from 'es-toolkit'
 import { stableHash } from '../lib/hash.ts'
 import type { HostAssignments, ServiceAssignment } from '../runtime/replicas/assignments.ts'
 import type { ReplicaReport } from '../runtime/replicas/replica-report.ts'
@@ -33,6 +34,3 @@ export const bindNodeImage = (image: string) => {
       ),
   }
 }
-
-const mapValues = <Value>(record: Readonly<Record<string, Value>>, map: (value: Value) => Value) =>
-  Object.fromEntries(Object.entries(record).map(([key, value]) => [key, map(value)]))

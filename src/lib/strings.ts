@@ -28,3 +28,9 @@ export const withLastLine = (reason: string | undefined, lines: readonly string[
 /** As one word of a shell's command line. */
 export const shellQuote = (word: string): string =>
   /^[\w@%+=:,./[\]-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`
+
+/** UTF-8, unless a byte order mark says UTF-16, which is what `>` writes in Windows PowerShell. The mark is dropped. */
+export const decodeFile = (bytes: Buffer): string => {
+  const encodings: Record<string, string> = { fffe: 'utf-16le', feff: 'utf-16be' }
+  return new TextDecoder(encodings[bytes.toString('hex', 0, 2)]).decode(bytes)
+}

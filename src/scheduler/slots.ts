@@ -1,5 +1,6 @@
 // Expands each service into one slot per desired replica, and decides which claim owns each slot.
 
+import { groupBy } from '../lib/group-by.ts'
 import { toReplicaKey } from '../lib/replica-key.ts'
 import type { Advice } from '../lib/steps.ts'
 import { isJob } from '../spec/service/service-spec.ts'
@@ -286,12 +287,5 @@ export const trustedReport = (slot: Slot, liveness: LivenessMap): Claim['report'
 /** Slots by service key. */
 export type SlotsByService = ReadonlyMap<string, readonly Slot[]>
 
-export const groupByService = (slots: readonly Slot[]): SlotsByService => {
-  const groups = new Map<string, Slot[]>()
-  for (const slot of slots) {
-    const group = groups.get(slot.serviceKey)
-    if (group) group.push(slot)
-    else groups.set(slot.serviceKey, [slot])
-  }
-  return groups
-}
+export const groupByService = (slots: readonly Slot[]): SlotsByService =>
+  groupBy(slots, ({ serviceKey }) => serviceKey)

@@ -1,6 +1,7 @@
 // The replicated cluster state as the scheduler holds it in memory. Each type here is the value of
 // one kind of record in the table that hosts share; `records/kinds.ts` lists them all.
 
+import { sum } from 'es-toolkit'
 import type { Machine } from '../lib/machine.ts'
 import { projectOfKey, siblingServiceKey } from '../lib/replica-key.ts'
 import type { NextStep } from '../lib/steps.ts'
@@ -268,7 +269,7 @@ export type ClusterState = {
 
 /** The total number of user edits of a service. */
 export const serviceRevision = ({ versionVector }: ServiceRecord): number =>
-  Object.values(versionVector).reduce((sum, count) => sum + count, 0)
+  sum(Object.values(versionVector))
 
 /** The version that `serfnode rollback` returns to, if there was another one. */
 export const previousVersion = (service: ServiceRecord): ServiceVersion | undefined =>

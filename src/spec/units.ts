@@ -1,3 +1,5 @@
+import { sumBy } from 'es-toolkit'
+
 // The one parser of durations and the one parser of sizes. serfnode.yml, Compose files and
 // command-line options accept different units, so each caller passes its own syntax.
 
@@ -49,7 +51,7 @@ export const parseDuration = (
   if (terms.length > 1 && !compound) return undefined
   if (units && terms.some(({ unit }) => !units.includes(unit))) return undefined
   const scale = NANOSECONDS[resultUnit]
-  return terms.reduce((sum, { amount, unit }) => sum + amount * (NANOSECONDS[unit] / scale), 0)
+  return sumBy(terms, ({ amount, unit }) => amount * (NANOSECONDS[unit] / scale))
 }
 
 /** Formats nanoseconds as Go, and so Compose, does: `1m30s`, `500ms`, `1h0m0s`. */

@@ -27,5 +27,10 @@ test(`every node loads at most ${MAX_MODULES} modules, and no scheduler, templat
     [...loaded].filter((file) => ON_DEMAND.test(file)),
     [],
   )
-  assert.ok(loaded.size > 100 && loaded.size <= MAX_MODULES, `${loaded.size} modules`)
+  // Of a library, the bundler keeps only the modules that are used.
+  const [{ inputs = {} } = {}] = Object.values(metafile.outputs)
+  const { length } = [...loaded].filter(
+    (file) => !file.includes('es-toolkit') || inputs[file]?.bytesInOutput,
+  )
+  assert.ok(length > 100 && length <= MAX_MODULES, `${length} modules`)
 })

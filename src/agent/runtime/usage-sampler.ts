@@ -1,5 +1,6 @@
 import { statfs } from 'node:fs/promises'
 import { cpus, freemem, totalmem } from 'node:os'
+import { sumBy } from 'es-toolkit'
 import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
 import { createMachineRecorder, type MachineReading } from '../../history/machine-usage.ts'
 import {
@@ -62,7 +63,7 @@ const readMachine = async (): Promise<MachineReading> => {
   const cores = cpus().map(({ times }) => times)
   return {
     cores: cores.length,
-    cpuMs: cores.reduce((sum, { user, nice, sys, irq }) => sum + user + nice + sys + irq, 0),
+    cpuMs: sumBy(cores, ({ user, nice, sys, irq }) => user + nice + sys + irq),
     memory: totalmem() - freemem(),
     memory_total: totalmem(),
     disk: disk && { free: disk.bavail * disk.bsize, total: disk.blocks * disk.bsize },
@@ -128,7 +129,7 @@ export const createUsageSampler = ({ engine, isHost, log, signal }: UsageSampler
     const routed = await readRouted(containers, fingerprintTraffic(readings.slice(1)))
     return readings.map(({ ips, sentPackets: _, ...reading }) => ({
       ...reading,
-      routedConnections: ips.reduce((sum, ip) => sum + (routed?.get(ip) ?? 0), 0),
+      routedConnections: sumBy(ips, (ip) => routed?.get(ip) ?? 0),
     }))
   }
 

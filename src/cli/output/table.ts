@@ -1,3 +1,4 @@
+import { sum } from 'es-toolkit'
 import { printable } from '../../lib/terminal/printable.ts'
 import type { Screen, Style } from '../../lib/terminal/screen.ts'
 import {
@@ -35,7 +36,7 @@ const truncateFor = (overflow: Column<unknown>['overflow']): typeof truncate =>
 type ColumnWidth = { natural: number; minWidth: number; rank: number }
 
 const totalWidth = (widths: readonly number[]): number =>
-  widths.reduce((sum, width) => sum + width, 0) + GAP.length * Math.max(0, widths.length - 1)
+  sum(widths) + GAP.length * Math.max(0, widths.length - 1)
 
 /**
  * Widths that fit in `maxWidth`. The least important columns shrink first, and are dropped (width

@@ -1,3 +1,4 @@
+import { groupBy } from '../../lib/group-by.ts'
 import { isHostName } from '../../lib/host-name.ts'
 import { memoizeByKey, memoizeFrozen } from '../../lib/memoize.ts'
 import type { NodeInfo } from './node-info.ts'
@@ -31,17 +32,11 @@ const toRoleGroup = memoizeByKey((first: NodeInfo, ...others: NodeInfo[]): RoleG
 })
 
 /** In alphabetical order. */
-export const listRoles = memoizeFrozen((services: readonly NodeInfo[]): readonly RoleGroup[] => {
-  const roles = new Map<string, [NodeInfo, ...NodeInfo[]]>()
-  for (const service of services) {
-    const list = roles.get(service.role)
-    if (list) list.push(service)
-    else roles.set(service.role, [service])
-  }
-  return [...roles.values()]
+export const listRoles = memoizeFrozen((services: readonly NodeInfo[]): readonly RoleGroup[] =>
+  [...groupBy(services, ({ role }) => role).values()]
     .map((list) => toRoleGroup(...list))
-    .sort((a, b) => compare(a.role, b.role))
-})
+    .sort((a, b) => compare(a.role, b.role)),
+)
 
 /** Of two roles that differ only in case, the older gets the name. */
 export const listRolesByAge = memoizeFrozen((services: readonly NodeInfo[]): readonly RoleGroup[] =>

@@ -1,3 +1,4 @@
+import { uniq } from 'es-toolkit'
 import type { Ports } from './node-info.ts'
 
 // The `ports` tag has the format of the 2015 version: `5672t5672|15672t32768,32769`. Each entry is
@@ -8,8 +9,6 @@ const KEY_PATTERN = /^(\d{1,5})\/(tcp|udp)$/
 /** Whether `text` is a port number in canonical form: 1 to 65535, no sign, no leading zero. */
 export const isPort = (text: string): boolean =>
   /^[1-9]\d{0,4}$/.test(text) && Number(text) <= 65_535
-
-const unique = (ports: readonly string[]): string[] => [...new Set(ports)]
 
 const comparePortKeys = (a: string, b: string): number =>
   Number.parseInt(a, 10) - Number.parseInt(b, 10) || (a < b ? -1 : 1)
@@ -24,7 +23,7 @@ export const encodePort = (key: string, advertised: readonly string[]): string |
     !advertised.every(isPort)
   )
     return undefined
-  return `${containerPort}${protocol === 'udp' ? 'u' : 't'}${unique(advertised).join(',')}`
+  return `${containerPort}${protocol === 'udp' ? 'u' : 't'}${uniq(advertised).join(',')}`
 }
 
 /** Sorts by number, then protocol, so that the tag does not depend on the order of the keys. */
@@ -41,7 +40,7 @@ export const decodePorts = (tag: string): Ports | undefined => {
   const ports = new Map<string, readonly string[]>()
   for (const entry of tag === '' ? [] : tag.split('|')) {
     const [, containerPort = '', protocol, list = ''] = ENTRY_PATTERN.exec(entry) ?? []
-    const advertised = unique(list.split(','))
+    const advertised = uniq(list.split(','))
     const key = `${containerPort}/${protocol === 'u' ? 'udp' : 'tcp'}`
     if (!isPort(containerPort) || !advertised.every(isPort) || ports.has(key)) return undefined
     ports.set(key, Object.freeze(advertised))

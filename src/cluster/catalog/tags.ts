@@ -1,6 +1,7 @@
 // Converts between what a node advertises and its Serf tags. The tags are a wire format: nodes of
 // other versions read and write them too.
 
+import { sumBy } from 'es-toolkit'
 import { SerfnodeError } from '../../lib/errors.ts'
 import { findInvalidField, type MemberField } from './fields.ts'
 import { encodeMorePorts } from './more-ports.ts'
@@ -137,7 +138,7 @@ const tagsWithoutPorts = (node: NodeAdvertisement): Record<string, string> => ({
 export const tagsSize = (tags: Readonly<Record<string, string>>): number => {
   const strings = Object.entries(tags).flat()
   const header = strings.length / 2 <= 15 ? 1 : 3
-  return strings.reduce((size, text) => size + stringSize(text), 1 + header)
+  return 1 + header + sumBy(strings, stringSize)
 }
 
 const stringSize = (text: string): number => {

@@ -3,6 +3,7 @@
 
 import type { Socket } from 'node:net'
 import type { TlsOptions } from 'node:tls'
+import { sumBy } from 'es-toolkit'
 import { deferred } from '../../lib/async.ts'
 import type { Logger } from '../../lib/log.ts'
 import type { Member } from '../catalog/member.ts'
@@ -132,8 +133,7 @@ export const createChannel = ({
       throw new PeerError('peer-answer', `request to ${member.name} for ${path}: status ${status}`)
     },
     /** The number of bytes that other nodes have sent to the listener. */
-    received: (): number =>
-      [...incoming.keys()].reduce((sum, { bytesRead }) => sum + bytesRead, closedBytes),
+    received: (): number => closedBytes + sumBy([...incoming.keys()], ({ bytesRead }) => bytesRead),
     /** The number of connections that failed to prove that they are from this cluster. */
     refused: (): number => refused,
   }

@@ -1,3 +1,4 @@
+import { sumBy } from 'es-toolkit'
 import { createNotifier } from '../../lib/feed.ts'
 import { monotonicNow, pause } from '../../lib/time.ts'
 
@@ -126,8 +127,8 @@ export const createProber = <Member extends ProbeTarget>(options: ProberOptions<
     const rounds = Math.min(SAMPLE_ROUNDS, Math.ceil(rotation.length / BATCH_SIZE))
     sample = [...sample, { reached, asked: answers.length }].slice(-Math.max(1, rounds))
     const isBad = isMinority(
-      sample.reduce((sum, entry) => sum + entry.reached, 0),
-      sample.reduce((sum, entry) => sum + entry.asked, 0),
+      sumBy(sample, (entry) => entry.reached),
+      sumBy(sample, (entry) => entry.asked),
     )
     badRounds = isBad ? badRounds + 1 : 0
     if (!isBad || badRounds === 1) isolatedAt = lastGoodRoundAt

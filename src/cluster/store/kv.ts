@@ -1,3 +1,4 @@
+import { sumBy } from 'es-toolkit'
 import { SerfnodeError } from '../../lib/errors.ts'
 import type { PersistedTable } from './table-file.ts'
 
@@ -26,7 +27,7 @@ export const createKv = (table: Omit<PersistedTable, 'purge'>) => {
       throw new KvError('payload-size', `a value may have ${MAX_VALUE_BYTES} bytes, not ${bytes}`)
     }
     const others = list().filter((item) => item.key !== key)
-    const total = others.reduce((sum, { value }) => sum + Buffer.byteLength(value), bytes)
+    const total = bytes + sumBy(others, ({ value }) => Buffer.byteLength(value))
     if (others.length < MAX_KEYS && total <= MAX_TOTAL_BYTES) return
     throw new KvError('payload-size', `the store is full (${MAX_KEYS} keys or 8 MB); remove some`)
   }

@@ -1,10 +1,11 @@
 // Maps the cluster's diagnosis to items. Nothing here depends on the kind of a fault.
 
 import type { StatusLevel } from '../../history/timeline.ts'
+import { groupBy } from '../../lib/group-by.ts'
 import { diagnoseCluster } from '../../views/diagnosis/cluster-diagnosis.ts'
 import type { ClusterProblem, Fault } from '../../views/diagnosis/problem.ts'
 import type { ClusterData } from '../cluster-data.ts'
-import { groupBy, type ItemStatus, type ProblemStarts } from './item-status.ts'
+import type { ItemStatus, ProblemStarts } from './item-status.ts'
 
 export type ModelContext = {
   data: ClusterData

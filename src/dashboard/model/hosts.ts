@@ -2,13 +2,13 @@ import type { Member } from '../../api/client/api-types.ts'
 import { hostDisplayState } from '../../cluster/catalog/display-state.ts'
 import { listUserLabels } from '../../connect/clusters/cluster-labels.ts'
 import type { MachineUsage } from '../../history/machine-usage.ts'
+import { groupBy } from '../../lib/group-by.ts'
 import type { HostView } from '../../views/placement-view.ts'
 import { type ClusterData, isAlive, machineAddress } from '../cluster-data.ts'
 import { formatBytes } from '../format.ts'
 import { type DashboardItem, type Gauge, isFull } from '../protocol.ts'
 import { faultStatus, type ModelContext } from './faults.ts'
 import {
-  groupBy,
   type ItemStatus,
   memberProblem,
   statePhrase,

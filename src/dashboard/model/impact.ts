@@ -1,7 +1,7 @@
 import { isProblem, type StatusLevel } from '../../history/timeline.ts'
+import { groupBy } from '../../lib/group-by.ts'
 import { joinWords } from '../../views/diagnosis/problem.ts'
 import type { DashboardItem } from '../protocol.ts'
-import { groupBy } from './item-status.ts'
 import { withUrlProblem } from './urls.ts'
 
 /** Returns a function that finds the services and roles that contain an item or depend on those, transitively. */

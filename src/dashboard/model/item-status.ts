@@ -30,17 +30,6 @@ export const toFacts = (facts: Record<string, string | false | undefined>): [str
     text ? [[label, text]] : [],
   )
 
-export const groupBy = <T>(
-  values: readonly T[],
-  keys: (value: T) => readonly string[],
-): Map<string, T[]> => {
-  const groups = new Map<string, T[]>()
-  for (const value of values) {
-    for (const key of keys(value)) if (!groups.get(key)?.push(value)) groups.set(key, [value])
-  }
-  return groups
-}
-
 /** The part that has had a problem for longest. */
 export const oldestProblem = (parts: readonly DashboardItem[]): DashboardItem | undefined =>
   parts.filter(isProblem).sort((a, b) => ((a.since ?? '~') < (b.since ?? '~') ? -1 : 1))[0]

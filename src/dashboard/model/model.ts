@@ -1,6 +1,7 @@
 // Builds everything that the dashboard shows from the nodes' responses. It has no side effects.
 
 import { isProblem, MAX_TIMELINE_ENTRIES, type TimelineEntry } from '../../history/timeline.ts'
+import { groupBy } from '../../lib/group-by.ts'
 import { findClusterIdentity } from '../../spec/compose/cluster-name.ts'
 import { type ClusterData, displayName } from '../cluster-data.ts'
 import { toPlainText } from '../plain-text.ts'
@@ -14,7 +15,6 @@ import { eventTimeline } from './event-timeline.ts'
 import { diagnose, groupFaults } from './faults.ts'
 import { hostItems, withStrain } from './hosts.ts'
 import { createImpactFinder, isOut, markDependents } from './impact.ts'
-import { groupBy } from './item-status.ts'
 import { nodeItems } from './nodes.ts'
 import { countDownServices, listOutageCounts } from './outage-counts.ts'
 import { toPlainAlerts, toPlainItem, toPlainProblem } from './plain-model.ts'

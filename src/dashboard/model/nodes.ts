@@ -2,6 +2,7 @@ import type { Member, Service } from '../../api/client/api-types.ts'
 import { memberDisplayState } from '../../cluster/catalog/display-state.ts'
 import { getHostId } from '../../cluster/catalog/host-id.ts'
 import { matchServices } from '../../cluster/catalog/replicas/service-entries.ts'
+import { groupBy } from '../../lib/group-by.ts'
 import { UNKNOWN } from '../../spec/task/task-state.ts'
 import { type ClusterData, isAlive, isInternalPort, startTimeMs } from '../cluster-data.ts'
 import type { DashboardItem, PortLink } from '../protocol.ts'
@@ -10,7 +11,6 @@ import {
   causedBy,
   containerFacts,
   containerItemStatus,
-  groupBy,
   type ItemStatus,
   memberProblem,
   oldestProblem,
@@ -198,7 +198,7 @@ const roleItems = (
 ): DashboardItem[] => {
   const isRole = (id: string): boolean => id.startsWith('role/')
   const nodesByRole = groupBy(items, ({ parents = [] }) => parents.filter(isRole))
-  const servicesByRole = groupBy(data.serving, ({ role }) => [`role/${role}`])
+  const servicesByRole = groupBy(data.serving, ({ role }): string => `role/${role}`)
   const needed = items.flatMap(({ needs = [] }) => needs.filter(isRole))
   const roleIds = new Set([...nodesByRole.keys(), ...needed])
   return [...roleIds].map((id) =>

@@ -1,9 +1,9 @@
 import { hostDisplayState } from '../../cluster/catalog/display-state.ts'
+import { groupBy } from '../../lib/group-by.ts'
 import { serviceKeyOf } from '../../lib/replica-key.ts'
 import type { ClusterData } from '../cluster-data.ts'
 import type { DashboardItem } from '../protocol.ts'
 import { isOut } from './impact.ts'
-import { groupBy } from './item-status.ts'
 
 type Items = ReadonlyMap<string, DashboardItem>
 

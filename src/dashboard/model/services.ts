@@ -1,4 +1,6 @@
+import { sumBy } from 'es-toolkit'
 import { hostDisplayState, UNREACHABLE } from '../../cluster/catalog/display-state.ts'
+import { groupBy } from '../../lib/group-by.ts'
 import { splitHostPort } from '../../lib/net.ts'
 import { replicaKey, serviceKeyOf, toServiceKey } from '../../lib/replica-key.ts'
 import { INGRESS_PROJECT } from '../../spec/ingress/system-project.ts'
@@ -21,7 +23,6 @@ import type { ModelContext } from './faults.ts'
 import {
   containerFacts,
   containerItemStatus,
-  groupBy,
   type ItemStatus,
   statePhrase,
   toFacts,
@@ -159,7 +160,7 @@ const serviceItem = (
   const isOwn = (entry: { project: string; service: string }): boolean =>
     entry.project === project && entry.service === service.name
   const job = hosts?.jobs?.find(isOwn)
-  const restarts = parts.reduce((sum, part) => sum + (part.restarts ?? 0), 0)
+  const restarts = sumBy(parts, (part) => part.restarts ?? 0)
   const name = toServiceKey(project, service.name)
   const backends = replicas.filter(
     ({ ready, status, primary }) => primary ?? (ready && status?.state !== 'done'),

@@ -18,20 +18,8 @@ export const KEY_MARK = ':'
 
 const utf8 = new TextDecoder('utf-8', { ignoreBOM: true })
 
-/** V8 builds a longer string as a rope, which is slower than the TextDecoder. */
-const MAX_FAST_PATH_BYTES = 12
-
 /** Invalid UTF-8 becomes U+FFFD: one member's name must not close the connection. */
-export const decodeText = (bytes: Uint8Array, start = 0, end = bytes.length): string => {
-  // Most keys and tags are short ASCII, for which a call of the TextDecoder costs more than a loop.
-  if (end - start <= MAX_FAST_PATH_BYTES) {
-    let text = ''
-    let index = start
-    for (; index < end && bytes[index]! < 0x80; index++) text += String.fromCharCode(bytes[index]!)
-    if (index === end) return text
-  }
-  return utf8.decode(bytes.subarray(start, end))
-}
+export const decodeText = (bytes: Uint8Array): string => utf8.decode(bytes)
 
 // A whole response is held in memory. 32 MiB fit about 40,000 members with the largest tags that
 // Serf allows, and no single string or payload comes near 1 MiB.
@@ -50,7 +38,7 @@ const DECODER_OPTIONS = {
   keyDecoder: {
     canBeCached: () => true,
     decode: (bytes: Uint8Array, offset: number, length: number) =>
-      KEY_MARK + decodeText(bytes, offset, offset + length),
+      KEY_MARK + decodeText(bytes.subarray(offset, offset + length)),
   },
 }
 

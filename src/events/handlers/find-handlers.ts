@@ -1,5 +1,6 @@
 import { open, readdir, stat } from 'node:fs/promises'
 import { basename, extname, join } from 'node:path'
+import { sumBy } from 'es-toolkit'
 import { describeError } from '../../lib/errors.ts'
 import { FIRST_UID, LAST_UID, sandboxCount } from './allocate-sandboxes.ts'
 import { eventKeyFromFileName } from './event-keys.ts'
@@ -50,7 +51,7 @@ export const findHandlers = async (
         concurrency: handler.concurrency ?? 1,
         dockerSocket: handler.dockerSocket ?? false,
       }
-      const used = [...specs, spec].reduce((sum, other) => sum + sandboxCount(other), 0)
+      const used = sumBy([...specs, spec], sandboxCount)
       if (used > MAX_SANDBOXES)
         throw new Error(`all handlers together may have at most ${MAX_SANDBOXES} runs at once`)
       specs.push(spec)

@@ -2,6 +2,7 @@
 // The cursor stays visible below them, so even a command that is killed leaves the terminal usable.
 
 import { stripVTControlCharacters } from 'node:util'
+import { sumBy } from 'es-toolkit'
 import type { Screen } from './screen.ts'
 import { displayWidth } from './text-width.ts'
 
@@ -56,6 +57,7 @@ export const createLiveBlock = (screen: Screen): LiveBlock => {
 
 /** A window that has become narrower has wrapped the lines. */
 const countRows = (lines: readonly string[], columns: number): number =>
-  lines
-    .map((line) => displayWidth(stripVTControlCharacters(line)))
-    .reduce((sum, width) => sum + Math.max(1, Math.ceil(width / columns)), 0)
+  sumBy(
+    lines.map((line) => displayWidth(stripVTControlCharacters(line))),
+    (width) => Math.max(1, Math.ceil(width / columns)),
+  )

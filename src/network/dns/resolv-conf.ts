@@ -1,11 +1,11 @@
-import { access, constants, open, rename, writeFile } from 'node:fs/promises'
+import { access, constants, open } from 'node:fs/promises'
 import { isIP } from 'node:net'
 import { join } from 'node:path'
 import { OutputError } from '../../cluster/outputs/output.ts'
 import { writeInPlace } from '../../cluster/outputs/write-in-place.ts'
 import { createSerialQueue } from '../../lib/async.ts'
 import { createFileChangeGuard } from '../../lib/file-change-guard.ts'
-import { readFileIfExists } from '../../lib/files.ts'
+import { readFileIfExists, writeAtomic } from '../../lib/files.ts'
 
 /** Far larger than any real resolv.conf. */
 const MAX_BYTES = 64 * 1024
@@ -118,10 +118,8 @@ const readLimited = async (path: string): Promise<string> => {
 }
 
 // dnsmasq watches `upstream`, and must never see a partial file.
-const replaceAtomically = async (path: string, text: string): Promise<void> => {
-  await writeFile(`${path}.new`, text, { encoding: 'latin1', mode: 0o644 })
-  await rename(`${path}.new`, path)
-}
+const replaceAtomically = (path: string, text: string): Promise<void> =>
+  writeAtomic(path, Buffer.from(text, 'latin1'))
 
 const MARK = '# kept by serfnode'
 

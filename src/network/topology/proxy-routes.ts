@@ -1,6 +1,7 @@
 // The services that the node's proxy serves: to nodes and their children, to legacy replicas, and to
 // the proxies of other hosts.
 
+import { groupBy } from '../../lib/group-by.ts'
 import { stableHash } from '../../lib/hash.ts'
 import { replicaKeyOfId, serviceKeyOf } from '../../lib/replica-key.ts'
 import type { Backend, ProxyRoute } from '../endpoints/endpoint.ts'
@@ -72,12 +73,11 @@ export const planReplicaBackends = (
   services: readonly ProxiedService[],
   links: LinkAddresses,
 ): Map<string, Backend[]> => {
-  const groups = new Map<string, TopologyEndpoint[]>()
-  for (const endpoint of services.flatMap(({ routed }) => routed?.endpoints ?? [])) {
-    if (endpoint.location !== 'local' || endpoint.oneOff) continue
-    const id = replicaProxyId(replicaKeyOfId(endpoint.id))
-    groups.set(id, [...(groups.get(id) ?? []), { ...endpoint, isSecondary: false }])
-  }
+  const local = services
+    .flatMap(({ routed }) => routed?.endpoints ?? [])
+    .filter(({ location, oneOff }) => location === 'local' && !oneOff)
+    .map((endpoint) => ({ ...endpoint, isSecondary: false }))
+  const groups = groupBy(local, ({ id }) => replicaProxyId(replicaKeyOfId(id)))
   return new Map(
     [...groups].map(([id, group]) => [
       id,

@@ -1,6 +1,7 @@
 // How backups are laid out in a repository. A backup is a snapshot of restic for each part, and one
 // for its index. The index is stored last, so a backup that was interrupted is never listed.
 // docs/reference/backups.md has the format.
+import { sum } from 'es-toolkit'
 import * as v from 'valibot'
 import { CommandError } from '../../lib/command-error.ts'
 import type { InferReadonly } from '../../lib/described-schemas.ts'
@@ -92,8 +93,7 @@ export const BackupSchema = v.object({
 
 export type Backup = InferReadonly<typeof BackupSchema>
 
-export const sizeOf = ({ files }: Backup): number =>
-  Object.values(files).reduce((sum, bytes) => sum + bytes, 0)
+export const sizeOf = ({ files }: Backup): number => sum(Object.values(files))
 
 /** An entry of `restic snapshots --json`. */
 export const ResticSnapshotSchema = v.object({

@@ -1,4 +1,5 @@
 import { statSync } from 'node:fs'
+import { sumBy } from 'es-toolkit'
 import type { BuildProgress, Docker } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { MEGABYTE } from '../../drivers/docker/transfer/streams.ts'
@@ -47,9 +48,7 @@ export const buildBaseImage = async (
   if (!noCache && previous?.Config.Labels[INPUTS_LABEL] === inputs) return { built: false, inputs }
   const contextFiles = [...files, ...listNodeFiles(node)]
   const context = () => packImageFiles(contextFiles)
-  const total = Math.ceil(
-    contextFiles.reduce((sum, { path }) => sum + statSync(path).size, 0) / MEGABYTE,
-  )
+  const total = Math.ceil(sumBy(contextFiles, ({ path }) => statSync(path).size) / MEGABYTE)
   const noteSent = (megabytes: number): void =>
     note(`sending Node.js and Serfnode to the engine: ${megabytes} of about ${total} MB`)
   const options = {

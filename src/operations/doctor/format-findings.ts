@@ -1,3 +1,4 @@
+import { groupBy } from '../../lib/group-by.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import type { Screen, Style } from '../../lib/terminal/screen.ts'
 import { type Finding, isFailed, needsFix } from './finding.ts'
@@ -14,10 +15,10 @@ const LABELS: Record<Finding['status'], [text: string, style: Style]> = {
 const subjectOf = ({ host, peer }: Finding): string =>
   peer ? `${host.name} -> ${peer.name}` : host.name
 
-const groupBy = (findings: readonly Finding[], keyOf: (finding: Finding) => unknown) =>
-  [...new Set(findings.map(keyOf))].map(
-    (key) => findings.filter((finding) => keyOf(finding) === key) as [Finding, ...Finding[]],
-  )
+const toGroups = (
+  findings: readonly Finding[],
+  keyOf: (finding: Finding) => string | undefined,
+) => [...groupBy(findings, keyOf).values()]
 
 /** One line for checks that have the same subject and status. */
 const formatLine = (group: readonly [Finding, ...Finding[]], paint: Paint): string => {
@@ -31,7 +32,7 @@ const formatLine = (group: readonly [Finding, ...Finding[]], paint: Paint): stri
 /** The warnings and failures, the worst last. Those with one cause share their fix. */
 export const formatProblems = (findings: readonly Finding[], paint: Paint): string[] => {
   const isBad = (group: readonly Finding[]) => Number(group.some(isFailed))
-  return groupBy(findings.filter(needsFix), ({ fix }) => fix)
+  return toGroups(findings.filter(needsFix), ({ fix }) => fix)
     .sort((a, b) => isBad(a) - isBad(b))
     .flatMap((group) => [
       ...group.map((finding) => formatLine([finding], paint)),
@@ -40,7 +41,7 @@ export const formatProblems = (findings: readonly Finding[], paint: Paint): stri
 }
 
 export const formatUnchecked = (findings: readonly Finding[], paint: Paint): string[] =>
-  groupBy(
+  toGroups(
     findings.filter(({ status }) => status === 'unchecked'),
     ({ host, peer, detail }) => `${host.id} ${peer?.id} ${detail}`,
   ).map((group) => formatLine(group, paint))
@@ -50,7 +51,7 @@ export const formatFindings = (findings: readonly Finding[], paint: Paint): stri
   const count = (status: Finding['status']) => findings.filter((f) => f.status === status).length
   const warnings = `${count('warning')} warning${count('warning') === 1 ? '' : 's'}`
   const sections = [
-    groupBy(passed, ({ host, peer }) => `${host.id} ${peer?.id}`).map((group) =>
+    toGroups(passed, ({ host, peer }) => `${host.id} ${peer?.id}`).map((group) =>
       formatLine(group, paint),
     ),
     formatUnchecked(findings, paint),

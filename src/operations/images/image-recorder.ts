@@ -1,12 +1,11 @@
 // Takes the place of pulling and building in a dry run, so that the code of the real `up` decides.
 
-import { imageName } from './service-images.ts'
 import type { ImageInspect } from '../../drivers/docker/api/images.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { matchesPlatform, parsePlatform } from '../../drivers/docker/platform.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { ImageSupplier } from './project-images.ts'
-import { findBuilders, orderBuilds, servicePlatform } from './service-images.ts'
+import { findBuilders, imageName, orderBuilds, servicePlatform } from './service-images.ts'
 
 export type ImageStep = {
   image: string

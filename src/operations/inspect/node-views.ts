@@ -11,6 +11,7 @@ import type { Docker } from '../../drivers/docker/client.ts'
 import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { logLines } from '../../drivers/docker/log-lines.ts'
+import { groupBy } from '../../lib/group-by.ts'
 import type { Advice } from '../../lib/steps.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import {
@@ -151,11 +152,7 @@ const toUnreportedChild = (container: ContainerSummary): ReportedChild => ({
 })
 
 const toRemovedNodes = (orphans: ContainerSummary[]): EngineNodeView[] => {
-  const owners = new Map<string, ContainerSummary[]>()
-  for (const summary of orphans) {
-    const owner = summary.Labels[LABEL.owner] ?? ''
-    owners.set(owner, [...(owners.get(owner) ?? []), summary])
-  }
+  const owners = groupBy(orphans, ({ Labels }) => Labels[LABEL.owner] ?? '')
   return [...owners].map(([owner, children]) => ({
     node: children[0]?.Labels[LABEL.node] ?? owner.slice(0, 12),
     container: children[0]?.Labels[LABEL.nodeContainer] ?? owner.slice(0, 12),

@@ -1,5 +1,6 @@
 // Finds the services that would get an empty volume in place of data, also after a `down`.
 
+import { uniq } from 'es-toolkit'
 import type { DockerVolume } from '../../drivers/docker/api/volumes.ts'
 import { replicaKeyOfId, replicaService, toServiceKey } from '../../lib/replica-key.ts'
 import { COMPOSE_PROJECT_LABEL } from '../../runtime/networks/desired-networks.ts'
@@ -18,7 +19,6 @@ import {
 import type { MountDeps } from './mount-deps.ts'
 import { isNewVolume, type MountSource, withInherited } from './mount-sources.ts'
 import { scanHost } from './observe-holders.ts'
-import { unique } from './path-facts.ts'
 
 type Services = Readonly<Record<string, NextService>>
 
@@ -109,7 +109,7 @@ const listIdleChanges = (
     ...records.map(({ name }) => name),
   ].map(nameInFile)
   const dropped = listDropped(project, service, deps)
-  return unique([...volumes.keys(), ...dropped.map(({ host }) => host)]).flatMap((hostId) => {
+  return uniq([...volumes.keys(), ...dropped.map(({ host }) => host)]).flatMap((hostId) => {
     const host =
       hosts.find(({ id }) => id === hostId)?.name ?? (hostId ? 'a removed host' : 'this host')
     const listed = volumes.get(hostId) ?? []
@@ -169,7 +169,7 @@ const losesContent = async (
     return (await scanHost(engine, [source], deps))?.scans.get(source)?.hasContent ?? true
   }
   const others = to?.type === 'path' ? [] : deps.cluster.hosts.map(({ id }) => id)
-  const hosts = unique([hostId, ...others])
+  const hosts = uniq([hostId, ...others])
   const filled = await Promise.all(hosts.map((id) => hasContent(to, id)))
   return !filled.includes(true) && hasContent(from, hostId)
 }

@@ -1,4 +1,5 @@
 // The rules of `up` for bind mounts. docs/reference/mounts-and-secrets.md has them in words.
+import { uniq } from 'es-toolkit'
 import type { NextStep } from '../../lib/steps.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import { locateMount } from '../../spec/compose/project-paths.ts'
@@ -6,7 +7,7 @@ import { type ConfigProblem, formatProblem } from '../../spec/yaml/config-error.
 import { refuseProblems, type UpVerdict, warnOfEach } from '../up/guards/verdict.ts'
 import type { MountChange } from './compare-mounts.ts'
 import { adviseOfSwap, describeChange, describeRefusal } from './describe-changes.ts'
-import { type MountPlan, type PathFacts, unique } from './path-facts.ts'
+import type { MountPlan, PathFacts } from './path-facts.ts'
 import type { FolderStep } from './plan-data-folder.ts'
 
 export type ObservedMounts = {
@@ -69,7 +70,7 @@ const locateChanges = (
   describe: (change: MountChange) => string,
   advise?: (change: MountChange) => NextStep[],
 ): ConfigProblem[] =>
-  unique(changes.map(describe)).map((message) => {
+  uniq(changes.map(describe)).map((message) => {
     const change = changes.find((each) => describe(each) === message)!
     return { ...locateMount(project, change), message, steps: advise?.(change) }
   })

@@ -1,5 +1,7 @@
 // Finds where the hosts keep a path of the project that a service writes to.
+
 import { posix } from 'node:path'
+import { uniq } from 'es-toolkit'
 import { overlaps, type ProjectMount } from '../../spec/compose/project-paths.ts'
 import { isWithin } from '../../spec/container/mount-path.ts'
 import {
@@ -10,7 +12,6 @@ import {
   type PlacedMount,
   scanHere,
   scanOn,
-  unique,
 } from './path-facts.ts'
 
 /** A file or folder with data, and the mounts of it and of its parts, which must stay together. */
@@ -36,7 +37,7 @@ export const groupDataFolders = (
   const rootOf = (mount: ProjectMount): ProjectMount =>
     outerFirst.find(({ source }) => isWithin(mount.source, source)) ?? mount
   const members = mounts.filter(isProjectData)
-  return unique(members.map(rootOf)).map((root) => ({
+  return uniq(members.map(rootOf)).map((root) => ({
     source: root.source,
     path: root.path ?? '',
     mounts: members.filter((mount) => rootOf(mount) === root),
@@ -64,7 +65,7 @@ const listRecorded = (folder: DataFolder, facts: PathFacts) => {
 }
 
 export const listFolderSources = (folder: DataFolder, facts: PathFacts): string[] =>
-  unique([
+  uniq([
     ...listRecorded(folder, facts).map(({ source }) => source),
     folder.source,
     ...(facts.isOnHost ? [] : [managedSource(facts.project, folder.path)]),
@@ -104,5 +105,5 @@ const findKnown = (folder: DataFolder, facts: PathFacts): FolderLocation | undef
   const source = places[0]?.source
   if (source === undefined) return undefined
   const hosts = places.flatMap((place) => (place.source === source ? place.host : []))
-  return { source, hosts: unique([...hosts, ...listHolders(facts, source)]), isKnown: true }
+  return { source, hosts: uniq([...hosts, ...listHolders(facts, source)]), isKnown: true }
 }

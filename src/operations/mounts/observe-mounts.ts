@@ -1,6 +1,7 @@
 // Looks at a project's mounted paths on this machine and on the hosts, plans what each replica mounts,
 // and compares that with what the containers have. It sends nothing.
 
+import { uniq } from 'es-toolkit'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import { isProjectFile, listProjectMounts } from '../../spec/compose/project-paths.ts'
 import { listBindMounts } from '../../spec/service/mounted-paths.ts'
@@ -15,7 +16,7 @@ import type { MountDeps } from './mount-deps.ts'
 import { observeHolders, scanHost } from './observe-holders.ts'
 import { observePaths } from './observe-paths.ts'
 import { describeOutsideLinks } from './outside-links.ts'
-import { type PathFacts, type PlacedMount, unique } from './path-facts.ts'
+import type { PathFacts, PlacedMount } from './path-facts.ts'
 import { placeFolder } from './place-folder.ts'
 import { type FolderPlan, listFounders, planDataFolder } from './plan-data-folder.ts'
 import { isOwnToEachHost, planHostPath, toUncheckedPath } from './plan-host-path.ts'
@@ -120,7 +121,7 @@ const planPaths = async (
 
 /** The paths beside the Compose file whose content leaves this machine: new copies, and new folders. */
 const listSentPaths = ({ plans, steps, facts }: PathPlans): string[] =>
-  unique([
+  uniq([
     ...plans
       .filter(({ copyFrom }) => copyFrom === 'local' || (copyFrom && facts?.isOnHost))
       .filter(({ result }) => !facts?.deployed.some(({ copy }) => copy === result.copy))

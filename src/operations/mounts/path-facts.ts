@@ -77,5 +77,3 @@ export const managedSource = (project: string, path: string): string =>
 export const isManaged = (source: string): boolean => isWithin(source, MANAGED_ROOT)
 
 export const notesFolder = (project: string): string => `${MANAGED_ROOT}/.notes/${project}`
-
-export const unique = <Item>(items: readonly Item[]): Item[] => [...new Set(items)]

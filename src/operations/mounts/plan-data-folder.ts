@@ -1,4 +1,5 @@
 // Decides which hosts mount a data folder of the project, and on which it is filled first.
+import { uniq } from 'es-toolkit'
 import { EMPTY_FOLDER_HASH } from '../../runtime/mounts/probe/scan-path.ts'
 import { isWithin } from '../../spec/container/mount-path.ts'
 import { type DataFolder, type FolderLocation, relocate } from './locate-folder.ts'
@@ -13,7 +14,6 @@ import {
   type PlacedMount,
   scanHere,
   scanOn,
-  unique,
 } from './path-facts.ts'
 import { restrictToHosts, toUncheckedPath } from './plan-host-path.ts'
 
@@ -49,7 +49,7 @@ export const planDataFolder = (
   facts: PathFacts,
 ): FolderPlan => {
   const local = scanHere(facts, folder.source)
-  const added = unique([...placements.values()].flat()).filter((id) => !location.hosts.includes(id))
+  const added = uniq([...placements.values()].flat()).filter((id) => !location.hosts.includes(id))
   const plans = folder.mounts.map((mount) => {
     const source = relocate(mount.source, folder.source, location.source)
     const plan = planMount(
@@ -121,7 +121,7 @@ const planMount = (
   const created = [...facts.hosts.keys()].filter(
     (id) => hasOwnData && scanOn(facts, id, source).type !== 'missing',
   )
-  const hosts = unique([...located.filter((id) => !isStandIn(id)), ...added, ...created])
+  const hosts = uniq([...located.filter((id) => !isStandIn(id)), ...added, ...created])
   const local = scanHere(facts, mount.source)
   const isEmpty = holders.length === 0 && !local.hasContent
   if (hosts.length === 0 || (hasOwnData && isEmpty))

@@ -1,5 +1,6 @@
 // Decides on which hosts a service may mount a path that is neither copied nor filled.
 
+import { uniq } from 'es-toolkit'
 import { toRelativePath } from '../../spec/compose/project-paths.ts'
 import { isSystemPath, isWithin } from '../../spec/container/mount-path.ts'
 import type { MountedPath } from '../../spec/service/mounted-paths.ts'
@@ -11,7 +12,6 @@ import {
   type PlacedMount,
   scanHere,
   scanOn,
-  unique,
 } from './path-facts.ts'
 
 /** What one host has there says nothing about another: a part of its system, or the state of a global service. */
@@ -38,7 +38,7 @@ export const planHostPath = (mount: PlacedMount, facts: PathFacts): MountPlan =>
     (id) => scanOn(facts, id, source).type !== 'missing',
   )
   if (holders.length > 0) {
-    const hosts = unique([...holders, ...(path === undefined ? [...existing, ...users] : [])])
+    const hosts = uniq([...holders, ...(path === undefined ? [...existing, ...users] : [])])
     return restrictToHosts(mount, { source, hosts, has_content: true }, facts)
   }
   const isMeantAsLocal = mount.isReadOnly || isWithin(source, facts.directory)

@@ -1,4 +1,5 @@
 // Decides on which hosts a read-only path of the project is mounted itself, and what the others get.
+import { uniq } from 'es-toolkit'
 import {
   COPY_LIMITS,
   EMPTY_FOLDER_HASH,
@@ -14,7 +15,6 @@ import {
   type PlacedMount,
   scanHere,
   scanOn,
-  unique,
 } from './path-facts.ts'
 import { planHostPath } from './plan-host-path.ts'
 
@@ -31,7 +31,7 @@ export const listFileSources = ({ source, path = '' }: PlacedMount, facts: PathF
   // The managed folder may be left from the time when the path was writable.
   const prefersCopy = !local.hasContent && deployed.some(({ copy }) => copy)
   const managed = facts.isOnHost || prefersCopy ? [] : [managedSource(facts.project, path)]
-  return unique([
+  return uniq([
     source,
     ...deployed.flatMap((each) => (each.hosts[0] ? each.source : [])),
     ...managed,
@@ -59,7 +59,7 @@ export const planProjectFile = (mount: PlacedMount, facts: PathFacts): MountPlan
 /** Replicas keep the files that they have, even if another host has a checkout at the same path. */
 const findOrigin = (mount: PlacedMount, source: string, facts: PathFacts): Origin => {
   const holders = listHolders(facts, source)
-  const users = unique(facts.deployed.flatMap((each) => (each.source === source ? each.hosts : [])))
+  const users = uniq(facts.deployed.flatMap((each) => (each.source === source ? each.hosts : [])))
   // A folder that is empty here too is no stand-in, and a program on its host may write to it.
   const mayBeEmpty =
     !scanHere(facts, mount.source).hasContent && (source === mount.source || !facts.isOnHost)

@@ -2,6 +2,7 @@
 
 import { primaryContainerName } from '../../connect/nodes/nodes.ts'
 import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
+import { groupBy } from '../../lib/group-by.ts'
 import { parseReplicaId } from '../../lib/replica-key.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { COMPOSE_PROJECT_LABEL } from '../../runtime/networks/desired-networks.ts'
@@ -47,11 +48,8 @@ export const indexByPort = <Taker>(
   takers: readonly Taker[],
   portsOf: (taker: Taker) => readonly HostPort[],
 ): ((wanted: HostPort) => Taker | undefined) => {
-  const byNumber = new Map<number, { port: HostPort; taker: Taker }[]>()
-  for (const taker of takers) {
-    for (const port of portsOf(taker))
-      byNumber.set(port.port, [...(byNumber.get(port.port) ?? []), { port, taker }])
-  }
+  const taken = takers.flatMap((taker) => portsOf(taker).map((port) => ({ port, taker })))
+  const byNumber = groupBy(taken, ({ port }) => port.port)
   return (wanted) =>
     byNumber.get(wanted.port)?.find(({ port }) => portsCollide(wanted, port))?.taker
 }

@@ -2,6 +2,7 @@
 
 import { readFile } from 'node:fs/promises'
 import { extname, posix, relative } from 'node:path'
+import { sumBy } from 'es-toolkit'
 import type { Hint } from '../../lib/command-error.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
@@ -120,7 +121,7 @@ export const readHandlers = async (project: LoadedProject): Promise<ProjectHandl
       return { name, ...options, ...kind, ...limits, run_on, content: code.toString('base64') }
     }),
   )
-  const bytes = handlers.reduce((sum, { content }) => sum + Buffer.byteLength(content, 'base64'), 0)
+  const bytes = sumBy(handlers, ({ content }) => Buffer.byteLength(content, 'base64'))
   if (bytes <= MAX_HANDLER_BYTES) return handlers
   throw refusalAt(project, HANDLERS_PATH)(
     'the handlers exceed 2 MiB together',

@@ -1,5 +1,6 @@
 import { stat } from 'node:fs/promises'
 import { homedir } from 'node:os'
+import { decodeFile } from '../../lib/strings.ts'
 import type { Stdin } from '../../lib/terminal/screen.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { recipeOf } from '../../spec/compose/load/load-context.ts'
@@ -26,7 +27,8 @@ export const withProjectFiles = async <Result>(
     const recipe = recipeOf(path)
     if (recipe) return (await import('../init/installed-recipe.ts')).readRecipeServices(recipe)
     const bytes = await readSource(path, stdin)
-    return bytes && decodeText(bytes)
+    // The loader refuses a file that is too large by its bytes.
+    return bytes && (bytes.length > MAX_FILE_BYTES ? bytes.toString() : decodeFile(bytes))
   }
   try {
     const home = env['HOME'] ?? homedir()
@@ -68,12 +70,4 @@ const readUpToLimit = async (stdin: Stdin): Promise<Buffer> => {
     if (size > MAX_FILE_BYTES) break
   }
   return Buffer.concat(chunks)
-}
-
-/** UTF-8, unless a byte order mark says UTF-16, which is what `>` writes in Windows PowerShell. */
-export const decodeText = (bytes: Buffer): string => {
-  const mark = bytes.subarray(0, 2).toString('hex')
-  const isUtf16 = ['fffe', 'feff'].includes(mark) && bytes.length % 2 === 0
-  if (!isUtf16 || bytes.length > MAX_FILE_BYTES) return bytes.toString()
-  return (mark === 'feff' ? Buffer.from(bytes).swap16() : bytes).toString('utf16le')
 }

@@ -1,7 +1,10 @@
 // Reads the configs and secrets of a service, as the files that its containers get.
+
 import { readdir, readFile, stat } from 'node:fs/promises'
 import { join, posix } from 'node:path'
+import { sumBy } from 'es-toolkit'
 import { CommandError } from '../../lib/command-error.ts'
+import { decodeFile } from '../../lib/strings.ts'
 import type { ComposeConfig, ComposeProject } from '../../spec/compose/model.ts'
 import type { ComposeFileReference } from '../../spec/compose/model-parts.ts'
 import type { ReplicaFile, ServiceSpec } from '../../spec/service/service-spec.ts'
@@ -57,16 +60,12 @@ export const readSecretText = async (
   variables: VariablesFor,
 ): Promise<string> => {
   const entry = { label: `secrets.${name}`, definition: project.secrets?.[name] ?? {} }
-  return (await readSource(entry, variables)).map(({ content }) => decodeText(content)).join('\n')
+  return (await readSource(entry, variables)).map(({ content }) => decodeFile(content)).join('\n')
 }
-
-/** Windows PowerShell redirects output as UTF-16. */
-const decodeText = (content: Buffer): string =>
-  content.toString(content[0] === 0xff && content[1] === 0xfe ? 'utf16le' : 'utf8')
 
 export const checkTotalFileSize = (specs: readonly Pick<ServiceSpec, 'files'>[]): void => {
   const files = specs.flatMap((spec) => spec.files)
-  if (files.reduce((sum, { content }) => sum + content.length, 0) <= MAX_ENCODED_BYTES) return
+  if (sumBy(files, ({ content }) => content.length) <= MAX_ENCODED_BYTES) return
   throw new CommandError(
     'usage',
     'the configs and secrets of these services exceed 12 MiB together',

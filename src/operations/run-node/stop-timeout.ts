@@ -1,3 +1,4 @@
+import { sum } from 'es-toolkit'
 import type { NodeOnEngine } from '../../connect/nodes/nodes.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { LABEL } from '../../runtime/labels.ts'
@@ -17,5 +18,5 @@ export const nodeStopTimeoutS = async (
     children.map(({ Id }) => docker.inspectContainer(Id).catch(() => undefined)),
   )
   const timeouts = inspected.map((child) => child?.Config.StopTimeout ?? DEFAULT_STOP_TIMEOUT_S)
-  return LEAVE_TIMEOUT_S + timeouts.reduce((sum, timeout) => sum + timeout, 0)
+  return LEAVE_TIMEOUT_S + sum(timeouts)
 }

@@ -1,4 +1,3 @@
-import { type ServiceImages } from '../images/project-images.ts'
 import { toHostEngines } from '../../connect/engine/cluster-engines.ts'
 import { resolveEngineAddress } from '../../connect/engine/connect.ts'
 import { CommandError } from '../../lib/command-error.ts'
@@ -15,6 +14,7 @@ import {
   type ProjectImageDeps,
   type ProjectImageOptions,
   prepareProjectImages,
+  type ServiceImages,
 } from '../images/project-images.ts'
 import { withImageReports } from '../images/report-images.ts'
 import { withPaths, withSources } from '../mounts/apply-plans.ts'

@@ -1,9 +1,6 @@
 // `up`, which `create`, `compose scale` and the dependencies of `run` use too. It goes three rounds of
 // observing, judging and planning steps, because each needs what the steps of the last have done.
 
-import { observeCluster } from './observe.ts'
-import { judgeCluster, judgeEngine } from './guards/rules.ts'
-import { readRequest } from './request.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
@@ -16,11 +13,12 @@ import type { CheckedUrl } from '../routes/check-urls.ts'
 import { printUrls } from '../routes/confirm-urls.ts'
 import { type Deployment, planDeploy } from './deploy-steps.ts'
 import { describeUnchanged } from './describe-changes.ts'
-import { judgeDeploy } from './guards/rules.ts'
+import { judgeCluster, judgeDeploy, judgeEngine } from './guards/rules.ts'
 import { confirmVerdicts } from './guards/verdict.ts'
 import { listChanges, type UpChanges } from './list-changes.ts'
 import {
   type ObservedUp,
+  observeCluster,
   observeDeploy,
   observeEngine,
   openPreparation,
@@ -28,6 +26,7 @@ import {
 } from './observe.ts'
 import { planPreparation, planReturn } from './prepare-steps.ts'
 import type { UpOptions } from './request.ts'
+import { readRequest } from './request.ts'
 import {
   type Change,
   describeSteps,

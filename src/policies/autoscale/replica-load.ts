@@ -1,4 +1,5 @@
 // Whether the load of a service's replicas says how many it needs, and what that load is. Pure.
+import { sumBy } from 'es-toolkit'
 import { currentReport, isUpToDate, type Slot } from '../../scheduler/slots.ts'
 import type { ServiceRecord } from '../../scheduler/state.ts'
 import type { Autoscale } from '../../spec/service/policies.ts'
@@ -33,9 +34,13 @@ export const findHold = (
  */
 export const sumLoads = (replicas: readonly ReplicaLoad[], { target }: Autoscale): number => {
   const ready = replicas.filter(({ slot }) => !isImpaired(slot))
-  const readyLoad = ready.reduce((sum, { load = 0 }) => sum + load, 0)
+  const readyLoad = sumBy(ready, ({ load = 0 }) => load)
   const floor = readyLoad > ready.length * target ? target : 0
-  return replicas
-    .filter(({ slot }) => isImpaired(slot))
-    .reduce((sum, { load = 0 }) => sum + Math.max(floor, load), readyLoad)
+  return (
+    readyLoad +
+    sumBy(
+      replicas.filter(({ slot }) => isImpaired(slot)),
+      ({ load = 0 }) => Math.max(floor, load),
+    )
+  )
 }

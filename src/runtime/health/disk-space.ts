@@ -1,5 +1,7 @@
 // Decides when a disk is nearly full, and words the warning. Pure.
+
 import type { StatsFs } from 'node:fs'
+import { sumBy } from 'es-toolkit'
 import type { DiskUsage } from '../../drivers/docker/client.ts'
 import { shellQuote } from '../../lib/strings.ts'
 
@@ -85,7 +87,7 @@ const describeUsage = ({ volumes, ...usage }: DiskUsage, total: number): string 
   const note = largest?.size ? ` (${largest.name} ${formatBytes(largest.size)})` : ''
   const parts = [
     { name: 'images', size: usage.images },
-    { name: 'volumes', size: volumes.reduce((sum, { size }) => sum + size, 0), note },
+    { name: 'volumes', size: sumBy(volumes, ({ size }) => size), note },
     { name: 'build cache', size: usage.buildCache },
     { name: 'containers', size: usage.containers },
   ]

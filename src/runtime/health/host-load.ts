@@ -1,6 +1,8 @@
 // Reads the host's load from /proc, which a container shares with its host under any cgroup version.
+
 import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { sum } from 'es-toolkit'
 import {
   areCpusBusy,
   type CpuTimes,
@@ -121,7 +123,7 @@ const readCpuTimes = (read: ReadProc, cpus: ReadonlySet<string>): CpuTimes => {
     // user nice system idle iowait irq softirq steal
     const ticks = fields.slice(0, 8).map(Number)
     times.idle += (ticks[3] ?? 0) + (ticks[4] ?? 0)
-    times.total += ticks.reduce((sum, each) => sum + each, 0)
+    times.total += sum(ticks)
   }
   return times
 }

@@ -1,3 +1,4 @@
+import { sumBy } from 'es-toolkit'
 import { toServiceKey } from '../../lib/replica-key.ts'
 
 /** For each service. Failures count apart, so that the later runs of a job do not push them out. */
@@ -33,4 +34,4 @@ export const findExcessLogs = <Log extends RetainedLog>(logs: readonly Log[]): L
 }
 
 const sizeOf = (logs: readonly RetainedLog[]): number =>
-  logs.reduce((sum, { bytes }) => sum + Math.max(bytes, MIN_FILE_BYTES), 0)
+  sumBy(logs, ({ bytes }) => Math.max(bytes, MIN_FILE_BYTES))

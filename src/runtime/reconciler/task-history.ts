@@ -1,6 +1,7 @@
 // What an agent remembers about one task: its runs, its failures and the backoff that follows them.
 // The `record` functions are pure and return the next history.
 
+import { clamp } from 'es-toolkit'
 import { backoffMs } from '../../lib/time.ts'
 import type { CodedReason, ReasonCode } from '../../spec/task/reason-code.ts'
 import { exitReason, type ObservedContainer, runKey } from '../observed-container.ts'
@@ -245,6 +246,3 @@ export const toExit = (container: ObservedContainer): CodedReason => ({
 const exitKey = ({ id, finishedAt }: ObservedContainer): string => `${id} ${finishedAt}`
 
 const withoutRun = ({ run: _, ...history }: TaskHistory): TaskHistory => history
-
-const clamp = (value: number, low: number, high: number): number =>
-  Math.min(high, Math.max(low, value))

@@ -1,5 +1,6 @@
 // The addresses of a network that may be handed out. The scheduler asks about thousands of them in
 // each pass, so this file computes with plain numbers.
+import { sumBy } from 'es-toolkit'
 import { addressAt, rangeSize } from '../../lib/ip.ts'
 import type { NetworkLayout } from '../../spec/service/network-layout.ts'
 import type { NetworkDefinition } from '../../spec/service/networking.ts'
@@ -59,7 +60,7 @@ const createPool = (
   const isUnreserved = (value: number): boolean =>
     isIn(whole, value) && !reserved.some((interval) => isIn(interval, value))
   const isUsable = (value: number): boolean => isUnreserved(value) && !named.has(value)
-  const reservedCount = reserved.reduce((sum, { first, end }) => sum + end - first, 0)
+  const reservedCount = sumBy(reserved, ({ first, end }) => end - first)
   return {
     size: length - reservedCount - [...named].filter(isUnreserved).length,
     has: (address) => isUsable(toNumber(address)),

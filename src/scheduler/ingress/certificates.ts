@@ -1,6 +1,8 @@
 // Which certificate each routed name is served with, and what state that is in.
+
 import { X509Certificate } from 'node:crypto'
 import type { Table } from '../../cluster/store/table.ts'
+import { groupBy } from '../../lib/group-by.ts'
 import { toThumbprint } from '../../lib/jws.ts'
 import { isLocalName, type KeyPair, type Route } from '../../spec/ingress/routes.ts'
 import { getRecord, readRecords } from '../records/define-record.ts'
@@ -70,9 +72,7 @@ export const listHttpsNames = <R extends Route>(
   nowMs: number,
 ): HttpsName<R>[] => {
   const [{ acmeDirectory }, root] = [readIngressSettings(table), readLocalRoot(table)]
-  const stored = new Map<string, StoredCertificate[]>()
-  for (const each of listCertificates(table))
-    stored.set(each.name, [...(stored.get(each.name) ?? []), each])
+  const stored = groupBy(listCertificates(table), ({ name }) => name)
   return [...routesByName(routes)].map(([name, route]) => {
     const issuer = acmeDirectory ?? (isLocalName(name) ? LOCAL_ISSUER : LETS_ENCRYPT)
     const merit = (each: Certificate): number =>

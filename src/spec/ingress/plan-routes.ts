@@ -1,5 +1,6 @@
 // How the routes of an `up` fit with the rest of the cluster. Pure.
 
+import { sumBy } from 'es-toolkit'
 import { projectOfKey, toServiceKey } from '../../lib/replica-key.ts'
 import { adviseOfRenaming } from '../service/other-project.ts'
 import type { ServiceSpec } from '../service/service-spec.ts'
@@ -80,9 +81,10 @@ export const planRoutes = (
 }
 
 const findExcess = (routes: readonly Route[]): string | undefined => {
-  const weight = routes
-    .flatMap(({ users = [] }) => users)
-    .reduce((sum, { hash }) => sum + weighHash(hash), 0)
+  const weight = sumBy(
+    routes.flatMap(({ users = [] }) => users),
+    ({ hash }) => weighHash(hash),
+  )
   if (weight > MAX_HASH_WEIGHT)
     return `the basic_auth of all routes would take as long to load as ${Math.ceil(weight)} hashes of the default cost, and may take ${MAX_HASH_WEIGHT}; remove users, or make their lines with: htpasswd -nB NAME`
   const names = new Set(routes.flatMap(listRouteNames)).size

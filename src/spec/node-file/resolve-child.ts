@@ -1,4 +1,5 @@
 import { posix } from 'node:path'
+import { uniqBy } from 'es-toolkit'
 import { type ResolveContext, resolveChildEnvironment } from '../container/child-environment.ts'
 import { resolveInjectedFiles } from '../container/injected-files.ts'
 import type { RawChild } from '../container/raw-child.ts'
@@ -119,6 +120,4 @@ const templateTargetCheck =
 
 const parsedValues = <T>(list: readonly Located<T>[] = []): T[] => list.map(({ parsed }) => parsed)
 
-const unique = <T>(list: readonly T[]): T[] => [
-  ...new Map(list.map((item) => [JSON.stringify(item), item])).values(),
-]
+const unique = <T>(list: readonly T[]): T[] => uniqBy(list, (item) => JSON.stringify(item))

@@ -1,3 +1,4 @@
+import { groupBy } from '../../lib/group-by.ts'
 import { toServiceKey } from '../../lib/replica-key.ts'
 import { INGRESS_PROJECT } from '../../spec/ingress/system-project.ts'
 import type { ProxyView, UrlView } from '../ingress-view.ts'
@@ -10,11 +11,7 @@ type UrlRule = (urls: readonly UrlView[]) => Omit<LinkedFault, 'id'> | undefined
 
 export const findIngressFaults = ({ placement: { ingress } }: DiagnosisInput): LinkedFault[] => {
   if (!ingress) return []
-  const byService = new Map<string, UrlView[]>()
-  for (const url of ingress.urls) {
-    const key = toServiceKey(url.project, url.service)
-    byService.set(key, [...(byService.get(key) ?? []), url])
-  }
+  const byService = groupBy(ingress.urls, (url) => toServiceKey(url.project, url.service))
   return [
     ...ingress.proxies.filter(({ state }) => state === 'failed').map(toProxyFault),
     ...[...byService].flatMap(([key, urls]) =>

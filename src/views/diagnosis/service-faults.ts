@@ -1,3 +1,4 @@
+import { groupBy } from '../../lib/group-by.ts'
 import { serviceKeyOf, toServiceKey } from '../../lib/replica-key.ts'
 import type { NextStep } from '../../lib/steps.ts'
 import { withLastLine } from '../../lib/strings.ts'
@@ -27,11 +28,9 @@ const STARTING_STATES = ['waiting', 'pulling', 'starting']
 const START_LIMIT_MS = 600_000
 
 export const findServiceFaults = (input: DiagnosisInput): LinkedFault[] => {
-  const replicas = new Map(
-    input.services.map((service) => [serviceKeyOf(service), [] as ReplicaView[]]),
+  const replicas = groupBy(input.placement.replicas, (each) =>
+    toServiceKey(each.project, each.service),
   )
-  for (const replica of input.placement.replicas)
-    replicas.get(toServiceKey(replica.project, replica.service))?.push(replica)
   const services = input.services.filter(({ state, schedule }) => state !== 'stopping' && !schedule)
   const faults = services.map((service) => {
     const own = replicas.get(serviceKeyOf(service)) ?? []

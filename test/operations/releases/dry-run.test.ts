@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { COMMANDS } from '../../../src/cli/registry.ts'
-import { describePlan } from '../../../src/operations/up/describe-changes.ts'
+import { describeDeploy } from '../../../src/operations/up/describe-changes.ts'
 import { toServicePlans } from '../../../src/operations/up/list-changes.ts'
+import { formatChange } from '../../../src/operations/up/step.ts'
 import { previewProject } from '../../../src/scheduler/releases/preview.ts'
 import { toServiceViews } from '../../../src/views/service-view.ts'
 import { serfnode } from '../../cli/harness.ts'
@@ -40,10 +41,10 @@ describe('--dry-run', () => {
         ? { ...each, replicas: each.replicas.map((one) => ({ ...one, state: 'stopped' as const })) }
         : each,
     )
-    const lines = describePlan({
+    const changes = describeDeploy({
       project: 'shop',
       starts_node: false,
-      images: [{ image: 'app', action: 'build' }],
+      images: [],
       networks: [],
       volumes: [],
       services: toServicePlans(services, {
@@ -52,16 +53,18 @@ describe('--dry-run', () => {
         awaitingImage: ['built', 'db'],
         renewed: [],
       }),
-      orphans: [{ name: 'old', is_removed: false }],
+      orphans: [],
+      settings: [],
     })
-    assert.deepEqual(lines, [
-      'would build image app',
-      'would update db to release 2: $PASSWORD, and its image if that changes',
-      'would scale db from 1 to 2',
-      'would restart web, because db would be replaced',
-      'would start idle',
-      'would update built if its image changes',
-      'no longer in the file: old; to remove: --remove-orphans',
-    ])
+    assert.deepEqual(
+      changes.map((each) => `would ${formatChange(each)}`),
+      [
+        'would update db to release 2: $PASSWORD, and its image if that changes',
+        'would scale db from 1 to 2',
+        'would restart web after the update of db',
+        'would start idle',
+        'would update built if its image changes',
+      ],
+    )
   })
 })

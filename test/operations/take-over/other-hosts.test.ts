@@ -10,7 +10,6 @@ import {
   observeOtherHosts,
 } from '../../../src/operations/take-over/other-hosts.ts'
 import { NO_CLUSTER } from '../../../src/operations/up/observe.ts'
-import { createHostClient } from '../../../src/connect/api/host-client.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
 import type { PlacementView } from '../../../src/views/placement-view.ts'
 import { createStockedHost, hostView, serviceView } from '../../cli/stocked-host.ts'

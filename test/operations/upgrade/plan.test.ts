@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { VERSION } from '../../../src/lib/version.ts'
 import { CONTENT_LABEL, PACKAGES_LABEL } from '../../../src/operations/base-image/build-identity.ts'
 import {
   describePlan,
@@ -15,8 +14,6 @@ import {
 } from '../../../src/operations/upgrade/plan-upgrade.ts'
 import type { InstalledHost } from '../../../src/operations/upgrade/survey-hosts.ts'
 import { SWARM_TASK_LABEL } from '../../../src/runtime/swarm-task.ts'
-import type { HostView } from '../../../src/views/placement-view.ts'
-import { capabilitiesOf } from '../../support/host-versions.ts'
 import { imageOf, nodeOf } from './fixtures.ts'
 
 const TARGET = { version: '1.9.0', packagesSince: 0, renewsRouters: false }
@@ -131,4 +128,3 @@ describe('the plan of an upgrade', () => {
     assert.equal(fallBack([old], RECENT, renewed), undefined)
   })
 })
-

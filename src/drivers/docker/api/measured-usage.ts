@@ -1,5 +1,6 @@
 // The figures of `docker stats`, from the engine's answer. A container that stops lacks most of them.
 
+import { sum } from 'es-toolkit'
 import * as v from 'valibot'
 
 export const NO_USAGE = {
@@ -61,8 +62,6 @@ export const memoryWithoutCache = ({
   stats,
 }: v.InferOutput<typeof MemoryStatsSchema>): number =>
   Math.max(0, usage - (stats?.total_inactive_file ?? stats?.inactive_file ?? 0))
-
-const sum = (values: readonly number[]): number => values.reduce((a, b) => a + b, 0)
 
 export const toMeasuredUsage = (stats: v.InferOutput<typeof MeasurementSchema>): MeasuredUsage => {
   const { cpu_stats: cpu, precpu_stats: earlier } = stats

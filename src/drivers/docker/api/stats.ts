@@ -1,3 +1,4 @@
+import { sumBy } from 'es-toolkit'
 import * as v from 'valibot'
 import type { EngineConnection } from '../transport/connection.ts'
 import { engineObject, parseResponse } from '../transport/parse-response.ts'
@@ -32,7 +33,7 @@ export const createStatsApi = ({ json }: EngineConnection): StatsApi => ({
     const query = { stream: false, 'one-shot': true }
     const response = await json({ operation, path: apiPath('containers', id, 'stats'), query })
     const { cpu_stats, memory_stats, networks } = parseResponse(operation, StatsSchema, response)
-    const sentPackets = Object.values(networks).reduce((sum, each) => sum + each.tx_packets, 0)
+    const sentPackets = sumBy(Object.values(networks), (each) => each.tx_packets)
     return {
       cpuMs: cpu_stats.cpu_usage.total_usage / 1e6,
       memory: memoryWithoutCache(memory_stats),

@@ -1,3 +1,4 @@
+import { sumBy } from 'es-toolkit'
 import * as v from 'valibot'
 import type { EngineConnection } from '../transport/connection.ts'
 import { engineDocument, parseResponse } from '../transport/parse-response.ts'
@@ -101,9 +102,9 @@ export const createDiskUsageApi = ({ json, isPodman }: EngineConnection): DiskUs
     const usage = parseResponse(operation, DiskUsageSchema, response)
     return {
       images: usage.LayersSize,
-      containers: usage.Containers.reduce((sum, { SizeRw }) => sum + SizeRw, 0),
+      containers: sumBy(usage.Containers, ({ SizeRw }) => SizeRw),
       // What the cache shares with an image is counted there.
-      buildCache: usage.BuildCache.reduce((sum, { Size, Shared }) => sum + (Shared ? 0 : Size), 0),
+      buildCache: sumBy(usage.BuildCache, ({ Size, Shared }) => (Shared ? 0 : Size)),
       volumes: usage.Volumes.map(({ Name, UsageData }) => ({ name: Name, size: UsageData.Size })),
     }
   },

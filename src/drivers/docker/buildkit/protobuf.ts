@@ -1,34 +1,20 @@
+import { PbfReader, PbfWriter } from 'pbf'
+
+const [VARINT, BYTES] = [0, 2]
+
 /** A message's values by field number: numbers, or the bytes of strings and nested messages. */
 export type ProtobufFields = Record<number, (Buffer | number)[]>
 
-/** Decodes a protobuf message without its schema. Throws RangeError if it is truncated or invalid. */
+/** Decodes a protobuf message without its schema. Throws if it is truncated or invalid. */
 export const readFields = (message: Buffer): ProtobufFields => {
   const fields: ProtobufFields = {}
-  let offset = 0
-  const readVarint = (): number => {
-    let value = 0
-    for (let power = 1; ; power *= 128) {
-      const byte = message.readUInt8(offset++)
-      value += (byte % 128) * power
-      if (byte < 128) return value
-    }
-  }
-  const readBytes = (length: number): Buffer => {
-    offset += length
-    if (offset > message.length) throw new RangeError('the message is truncated')
-    return message.subarray(offset - length, offset)
-  }
-  while (offset < message.length) {
-    const key = readVarint()
-    const wireType = key % 8
-    if (![0, 1, 2, 5].includes(wireType)) throw new RangeError(`unknown wire type ${wireType}`)
-    const value =
-      wireType === 0
-        ? readVarint()
-        : readBytes(wireType === 1 ? 8 : wireType === 5 ? 4 : readVarint())
-    const field = Math.floor(key / 8)
+  const reader = new PbfReader(message)
+  for (let field = reader.nextField(); field; field = reader.nextField()) {
+    if (reader.type !== VARINT && reader.type !== BYTES) continue
+    const value = reader.type === VARINT ? reader.readVarint() : (reader.readBytes() as Buffer)
     fields[field] = [...(fields[field] ?? []), value]
   }
+  if (reader.pos > message.length) throw new RangeError('the message is truncated')
   return fields
 }
 
@@ -56,14 +42,13 @@ export const getMap = (fields: ProtobufFields, field: number): Record<string, st
   )
 
 /** Encodes one length-delimited field: bytes, a string, or a message given as its fields. */
-export const writeBytes = (field: number, ...parts: (Buffer | string)[]): Buffer => {
-  const data = parts.map((part) => (typeof part === 'string' ? Buffer.from(part) : part))
-  const length = data.reduce((sum, part) => sum + part.length, 0)
-  return Buffer.concat([Buffer.from([field * 8 + 2, ...encodeVarint(BigInt(length))]), ...data])
-}
+export const writeBytes = (field: number, ...parts: (Buffer | string)[]): Buffer =>
+  encode((writer) =>
+    writer.writeBytesField(field, Buffer.concat(parts.map((part) => Buffer.from(part)))),
+  )
 
 export const writeNumber = (field: number, value: number | bigint): Buffer =>
-  Buffer.from([field * 8, ...encodeVarint(BigInt.asUintN(64, BigInt(value)))])
+  encode((writer) => writer.writeVarintField(field, Number(value)))
 
 export const writeMap = (field: number, map: Readonly<Record<string, string>>): Buffer =>
   Buffer.concat(
@@ -72,5 +57,8 @@ export const writeMap = (field: number, map: Readonly<Record<string, string>>): 
     ),
   )
 
-const encodeVarint = (value: bigint): number[] =>
-  value < 128n ? [Number(value)] : [Number(value % 128n) + 128, ...encodeVarint(value / 128n)]
+const encode = (write: (writer: PbfWriter) => void): Buffer => {
+  const writer = new PbfWriter()
+  write(writer)
+  return Buffer.from(writer.finish())
+}

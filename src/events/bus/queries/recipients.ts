@@ -1,3 +1,4 @@
+import { sum, sumBy } from 'es-toolkit'
 import { isMemberName } from '../../../cluster/catalog/fields.ts'
 import type { Member } from '../../../cluster/catalog/member.ts'
 import { EventError, MAX_QUERY_BYTES, msgpackSize } from '../limits.ts'
@@ -112,12 +113,10 @@ const ENVELOPE_BYTES = 1 + 1 + KEY_BYTES + 5 + 5 + 5 + 3 + 3 + 1 + 1 + 9
 export const maxQueryBytes = (name: string, self: string, filter: SerfFilter): number => {
   const size = (text: string): number => msgpackSize(Buffer.byteLength(text))
   const { filterNodes, filterTags = {} } = filter
-  const nodes = filterNodes
-    ? msgpackSize(1 + 3 + filterNodes.reduce((sum, id) => sum + size(id), 0))
-    : 0
+  const nodes = filterNodes ? msgpackSize(1 + 3 + sumBy(filterNodes, (id) => size(id))) : 0
   const tags = Object.entries(filterTags).map(([tag, expression]) =>
     msgpackSize(1 + 1 + size('Tag') + size(tag) + size('Expr') + size(expression)),
   )
-  const filters = tags.reduce((sum, bytes) => sum + bytes, nodes)
+  const filters = nodes + sum(tags)
   return MAX_QUERY_BYTES - ENVELOPE_BYTES - size(self) - filters - size(name) - 3
 }

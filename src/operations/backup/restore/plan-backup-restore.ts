@@ -1,5 +1,6 @@
 // What a restore replaces, and which services it has to create or start for that. Pure.
 
+import { uniq } from 'es-toolkit'
 import { describeUnreachable, isHostReachable } from '../../../connect/engine/host-engines.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { shellQuote } from '../../../lib/strings.ts'
@@ -7,7 +8,6 @@ import type { BackupSettings } from '../../../spec/service/backup.ts'
 import { shortVolumeName } from '../../../views/diagnosis/custody-notes.ts'
 import type { PlacementView } from '../../../views/placement-view.ts'
 import type { ServiceView } from '../../../views/service-view.ts'
-import { unique } from '../../mounts/path-facts.ts'
 import type { BackupIndex, BackupPart } from '../backup-catalog.ts'
 import type { DeployedSpecs } from '../deployed-specs.ts'
 import type { PathRestore, SaveRequest } from '../worker-protocol.ts'
@@ -51,7 +51,7 @@ export const planBackupRestore = (
   const wanted = parts.filter(isWanted)
   if (wanted.length === 0)
     throw new CommandError('not-found', `the backup has no data of ${service}`, {
-      hint: `it has data of ${unique(parts.flatMap(({ services }) => services)).join(', ')}`,
+      hint: `it has data of ${uniq(parts.flatMap(({ services }) => services)).join(', ')}`,
     })
   const volumes = wanted.find((part) => part.type === 'volumes')
   const sets = volumes?.sets.filter(isWanted) ?? []
@@ -67,7 +67,7 @@ export const planBackupRestore = (
         hint: `give ${unable} x-serfnode.backup with dump and restore`,
       },
     )
-  const withFiles = unique([...sets, ...paths].flatMap(({ services }) => services))
+  const withFiles = uniq([...sets, ...paths].flatMap(({ services }) => services))
   const places = listWritablePaths(deployed).filter(({ path }) =>
     paths.some((part) => part.path === path),
   )
@@ -98,11 +98,11 @@ export const planBackupRestore = (
     dumps,
     withFiles,
     dumped,
-    created: unique(paths.flatMap(({ services }) => services)).filter((name) => !hasPlace(name)),
+    created: uniq(paths.flatMap(({ services }) => services)).filter((name) => !hasPlace(name)),
     started: dumped.filter(
       (name) => !deployed.some((each) => each.name === name && each.ready > 0),
     ),
-    items: unique([
+    items: uniq([
       ...sets.flatMap((set) => set.volumes.map(shortVolumeName)),
       ...paths.map(({ path }) => path),
       ...dumped.map((name) => `the data of ${name}`),

@@ -1,4 +1,6 @@
 // What a restore does to the services. Its steps are those of `up`, `stop`, `scale` and `start`.
+
+import { uniq } from 'es-toolkit'
 import type { HostClient } from '../../../connect/api/host-client.ts'
 import { projectOfKey, splitServiceKey, toServiceKey } from '../../../lib/replica-key.ts'
 import { createProgress } from '../../../lib/terminal/progress.ts'
@@ -16,7 +18,6 @@ import { isJob, isRunning, type ReplicaTarget, targetName } from '../../lifecycl
 import { dependsOn, inStartOrder } from '../../lifecycle/service-graph.ts'
 import { awaitReady, startReplicas } from '../../lifecycle/start-replicas.ts'
 import { stopReplicas } from '../../lifecycle/stop-replicas.ts'
-import { unique } from '../../mounts/path-facts.ts'
 import type { UpOptions } from '../../up/request.ts'
 import { upProject } from '../../up/up-project.ts'
 import { deploySpecs } from '../deploy-specs.ts'
@@ -103,7 +104,7 @@ export const createRestoreActions = (
       const targets = (await control.targets({ withOneOffs: true })).filter(
         (each) => keys.includes(keyOf(each)) && hasHost(each) && (isRunning(each) || !isJob(each)),
       )
-      const live = unique(targets.filter(isRunning).map(keyOf))
+      const live = uniq(targets.filter(isRunning).map(keyOf))
       if (live.length > 0) context.err.line(`stopping ${live.join(', ')}`)
       // A last standby copy would only prolong the outage, since each volume is replaced or in use again soon.
       assertNoProblems(await stopReplicas(control, targets, { skipsCopies: true }))

@@ -1,5 +1,6 @@
 // `backup restore`: chooses a backup, refuses what cannot work, asks, and says what has happened.
 
+import { uniq } from 'es-toolkit'
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
@@ -12,7 +13,6 @@ import type { OperationContext } from '../../context.ts'
 import { awaitCluster } from '../../hosts/await-cluster.ts'
 import { findOrStartHost } from '../../hosts/host-node.ts'
 import { describeUpdates } from '../../hosts/host-versions.ts'
-import { unique } from '../../mounts/path-facts.ts'
 import { assertSameProject } from '../../project/same-project.ts'
 import type { Consent } from '../../streams/confirm.ts'
 import type { Specs } from '../../up/specs.ts'
@@ -165,7 +165,7 @@ export const restoreBackup = async (
   }
   const lacking =
     gaps.length > 0
-      ? `, but not all data of ${unique(gaps.flatMap((gap) => gap.services)).join(', ')}`
+      ? `, but not all data of ${uniq(gaps.flatMap((gap) => gap.services)).join(', ')}`
       : ''
   const { deployed } = await actions.observe()
   const isServing = Object.keys(project.services).every((name) =>

@@ -1,12 +1,13 @@
 // The steps of a restore: prove it while the site runs, stop the writers, save the present data, replace it,
 // migrate, and start. After a failure, it puts the saved data back.
+
+import { uniq } from 'es-toolkit'
 import { CommandError, formatHint } from '../../../lib/command-error.ts'
 import { describeError } from '../../../lib/errors.ts'
 import { printable } from '../../../lib/terminal/printable.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
 import type { BackupSettings } from '../../../spec/service/backup.ts'
 import type { OperationContext } from '../../context.ts'
-import { unique } from '../../mounts/path-facts.ts'
 import type { RestoredProject } from '../../volumes/archives/plan-restore.ts'
 import { type BackupIndex, DUMP_GAP, describeGaps } from '../backup-catalog.ts'
 import type { BackupWorker } from '../open-worker.ts'
@@ -68,7 +69,7 @@ export const runRestore = async (restore: Restore, actions: RestoreActions): Pro
   // That may have taken hours.
   const { plan, cluster } = await look()
   const planned = planOutage(plan, service === undefined, settings, cluster)
-  const outage = { ...planned, running: unique([...planned.running, ...(index.stopped ?? [])]) }
+  const outage = { ...planned, running: uniq([...planned.running, ...(index.stopped ?? [])]) }
   const progress: Progress = {}
   try {
     await actions.stop(outage.writers)

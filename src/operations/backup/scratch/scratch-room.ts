@@ -1,4 +1,5 @@
 // Where a scratch copy has room. It never takes the reserve below which a disk counts as nearly full.
+import { sum } from 'es-toolkit'
 import { CommandError } from '../../../lib/command-error.ts'
 import { pause } from '../../../lib/time.ts'
 import { assessDisk } from '../../../runtime/health/disk-space.ts'
@@ -26,7 +27,7 @@ export const estimateBytes = (parts: readonly BackupPart[]): number => {
   const largest = new Map<string, number>()
   for (const { file, type, bytes } of parts)
     largest.set(file, Math.max(largest.get(file) ?? 0, type === 'dump' ? 2 * bytes : bytes))
-  return [...largest.values()].reduce((sum, bytes) => sum + bytes, BASE_BYTES)
+  return BASE_BYTES + sum([...largest.values()])
 }
 
 /**

@@ -4,8 +4,8 @@ import { requireHost } from '../../../../src/connect/nodes/find-host.ts'
 import { createProgress } from '../../../../src/lib/terminal/progress.ts'
 import { ensureBackupImage } from '../../../../src/operations/backup/backup-image.ts'
 import { makeBackupJob, toBackupSpec } from '../../../../src/operations/backup/backup-job.ts'
-import { NO_CLUSTER } from '../../../../src/operations/up/observe.ts'
 import { PENDING_IMAGE_ID } from '../../../../src/operations/images/image-recorder.ts'
+import { NO_CLUSTER } from '../../../../src/operations/up/observe.ts'
 import { IMAGE } from '../../../spec/compose/load-project.ts'
 import { SETTINGS } from '../fixtures.ts'
 import { stockImages } from './stocked-images.ts'
@@ -24,7 +24,12 @@ const open = async (t: TestContext) => {
   const observe = async ({ isPretended = false, hasNode = true } = {}) => {
     const host = await requireHost(context)
     const connection = { host, cluster: hasNode ? await host.hosts() : NO_CLUSTER }
-    return makeBackupJob({ name: 'shop' }, SETTINGS, connection, isPretended ? undefined : { progress, context })
+    return makeBackupJob(
+      { name: 'shop' } as never,
+      SETTINGS,
+      connection,
+      isPretended ? undefined : { progress, context },
+    )
   }
   return { ...stocked, docker: h1.docker, reports, ensure, observe }
 }
