@@ -42,7 +42,7 @@ export const runCli = async (
   try {
     const metadata = findPluginMetadata(args)
     if (metadata) {
-      out.line(JSON.stringify(metadata))
+      out.print(JSON.stringify(metadata))
       return 0
     }
     const line = withoutPluginName(args)
@@ -88,7 +88,7 @@ export const runCli = async (
 }
 
 const printError = (text: string, err: Screen): void =>
-  err.record ? err.record({ error: true, message: text.replace(/^error: /, '') }) : err.line(text)
+  err.record ? err.record({ error: true, message: text.replace(/^error: /, '') }) : err.print(text)
 
 const chooseComposeStderr = async (
   [, ...words]: readonly string[],

@@ -1,5 +1,4 @@
 import { CommandError } from '../../lib/command-error.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { isInImage } from '../../operations/installed-files.ts'
 import {
   installPlugin,
@@ -37,7 +36,7 @@ export const pluginInstall = defineCommand<PluginOptions>({
     // Absolute paths, since systemd and cron have another PATH.
     const program = process.argv.slice(0, 2).toSpliced(1, 0, '--')
     for (const name of names)
-      for (const line of await installPlugin(name, program, folders)) out.line(printable(line))
+      for (const line of await installPlugin(name, program, folders)) out.line(line)
     return 0
   },
 })
@@ -53,8 +52,8 @@ export const pluginRm = defineCommand<PluginOptions>({
     const { target } = await findPluginFolders(options, env)
     const names: PluginName[] = options.compose ? ['compose'] : ['compose', 'serfnode']
     const lines = (await Promise.all(names.map((name) => uninstallPlugin(name, target)))).flat()
-    if (lines.length === 0) out.line(printable(`nothing to remove in ${target}`))
-    for (const line of lines) out.line(printable(line))
+    if (lines.length === 0) out.line(`nothing to remove in ${target}`)
+    for (const line of lines) out.line(line)
     return 0
   },
 })

@@ -25,7 +25,7 @@ export const version = defineCommand<VersionCommandOptions>({
   run: async ({ json }, { out }) => {
     const serf = serfVersion((await readFileIfExists('/var/lib/dpkg/status')) ?? '')
     const versions = { serfnode: VERSION, node: process.versions.node, ...(serf && { serf }) }
-    if (json) out.line(JSON.stringify(versions, null, 2))
+    if (json) out.print(JSON.stringify(versions, null, 2))
     else for (const [name, text] of Object.entries(versions)) out.line(`${name.padEnd(9)}${text}`)
     return 0
   },

@@ -1,5 +1,4 @@
 import type { Option } from 'commander'
-import { printable } from '../../lib/terminal/printable.ts'
 import { type ResourceChange, recordPlannedChange } from '../../lib/terminal/resource-change.ts'
 import { type CommandContext, option } from '../command.ts'
 
@@ -11,7 +10,7 @@ export const printPlannedChanges = (
 ): void => {
   if (changes.length === 0) out.line('nothing would change')
   for (const change of changes) {
-    out.line(printable(`would ${change.action} ${change.kind.toLowerCase()} ${change.name}`))
+    out.line(`would ${change.action} ${change.kind.toLowerCase()} ${change.name}`)
     recordPlannedChange(err, change)
   }
 }

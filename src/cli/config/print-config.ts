@@ -1,4 +1,4 @@
-import { warn } from '../../lib/terminal/screen.ts'
+import { mute, warn } from '../../lib/terminal/screen.ts'
 import { writeOutput } from '../../lib/write-output.ts'
 import {
   chooseFolder,
@@ -26,7 +26,7 @@ type Invocation = { options: ConfigOptions; context: CommandContext; command: st
 export const printConfig = async (invocation: Invocation): Promise<void> => {
   const { options, context } = invocation
   // Behind a symlink the engine is asked, but this command also works without one.
-  const silent = { ...context, err: { ...context.err, line: () => {} } }
+  const silent = { ...context, err: mute(context.err) }
   const cwd = await chooseFolder(options, silent).catch(() => findShellFolder(context))
   const text = await render({ ...invocation, context: { ...context, cwd } })
   if (!options.quiet) await writeOutput([Buffer.from(text)], options.output ?? '-', context)

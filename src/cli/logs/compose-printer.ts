@@ -44,7 +44,7 @@ export const createComposeLogPrinter = (
       const look = looks.get(name)
       const prefix = logPrefix ? screen.paint(look?.style, `${name.padEnd(width)} | `) : ''
       const shown = (out.isTty || screen.isTty) && look ? look.format(text) : text
-      screen.line(`${prefix}${timestamps && time ? `${time} ` : ''}${shown}`)
+      screen.print(`${prefix}${timestamps && time ? `${time} ` : ''}${shown}`)
     },
     unreadable(source) {
       const name = shortName(source)
@@ -53,7 +53,9 @@ export const createComposeLogPrinter = (
     },
     exited(source, exitCode) {
       const name = shortName(source)
-      out.line(out.paint(looks.get(name)?.style, `${name} exited with code ${printable(exitCode)}`))
+      out.print(
+        out.paint(looks.get(name)?.style, `${name} exited with code ${printable(exitCode)}`),
+      )
     },
   }
 }

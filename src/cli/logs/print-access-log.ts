@@ -24,7 +24,7 @@ export const printAccessLog = async (
   context: CommandContext,
 ): Promise<void> => {
   const print = (entry: AccessEntry): void =>
-    context.out.line(json ? JSON.stringify(entry) : formatAccessEntry(entry))
+    context.out.print(json ? JSON.stringify(entry) : formatAccessEntry(entry))
   if ((await readAccessLog(request, print, context)) === 0 && !request.follow)
     context.err.line(
       `no request was logged; only a route with access_log: true logs them${request.names.length > 0 ? ', under the name in its URL' : ''}`,

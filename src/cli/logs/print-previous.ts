@@ -20,7 +20,7 @@ export const printPreviousLogs = (
     const time = log.ended ? ` at ${log.ended.replace(/\.\d+/, '')}` : ''
     const heading = printable(`==> ${namePreviousLog(log)}: ${log.ending}${time}`)
     if (!style.json)
-      headings.line(style.color === false ? heading : headings.paint('bold', heading))
+      headings.print(style.color === false ? heading : headings.paint('bold', heading))
     warnOfLogGaps(log, screens)
     const source = toPreviousSource(log)
     printer.announce(source)

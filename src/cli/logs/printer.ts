@@ -38,13 +38,13 @@ export const createLogPrinter = (
       if (!styles.has(name)) styles.set(name, PREFIX_STYLES[styles.size % PREFIX_STYLES.length])
     },
     unreadable(source: LogSource): void {
-      warn(screens.err, unreadableWarning(printable(sourceName(source))))
+      warn(screens.err, unreadableWarning(sourceName(source)))
     },
     print({ source, stream, time, text }: SourcedLogLine): void {
       const { node, child, previous } = source
       if (json) {
         const record = { node, ...(child !== undefined && { child }), stream, time, line: text }
-        out.line(JSON.stringify({ ...record, previous: previous && toPreviousField(previous) }))
+        out.print(JSON.stringify({ ...record, previous: previous && toPreviousField(previous) }))
         return
       }
       const name = sourceName(source)
@@ -59,7 +59,7 @@ export const createLogPrinter = (
       const format = formatters.get(name) ?? createProgramLineFormatter(out.colours)
       formatters.set(name, format)
       const rendered = child === undefined ? renderAgentLine(text, out) : format(text)
-      out.line(`${prefix}${stamp}${rendered}`)
+      out.print(`${prefix}${stamp}${rendered}`)
     },
   }
 }

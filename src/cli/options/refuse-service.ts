@@ -1,6 +1,7 @@
 import type { Option } from 'commander'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { CommandError } from '../../lib/command-error.ts'
+import { mute } from '../../lib/terminal/screen.ts'
 import { isSerfnodeImage } from '../../operations/base-image/base-image.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { SERVICE_NAME_PATTERN } from '../../spec/service/service-spec.ts'
@@ -55,7 +56,7 @@ export const refuseServiceAsImage = async (
 
 const isService = async (name: string, context: CommandContext): Promise<boolean> => {
   const { findProject } = await import('../../operations/project/find-project.ts')
-  const silent = { ...context, err: { ...context.err, line: () => {} } }
+  const silent = { ...context, err: mute(context.err) }
   // A Compose file that is broken has nothing to do with starting a node.
   const selection = { services: [name], skipsEnvFiles: true }
   return (await findProject({}, silent, selection).catch(() => undefined)) !== undefined

@@ -2,7 +2,6 @@ import { uniqBy } from 'es-toolkit'
 import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { formatAdvice } from '../../lib/steps.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { recordPlannedChange } from '../../lib/terminal/resource-change.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { warnOfMisplacement } from '../../operations/project/outcome.ts'
@@ -30,14 +29,14 @@ export const printUpPlan = async (
     options,
     context,
   )
-  if (options.json) out.line(JSON.stringify(plan, null, 2))
+  if (options.json) out.print(JSON.stringify(plan, null, 2))
   else {
-    for (const change of changes) out.line(printable(`would ${formatChange(change)}`))
+    for (const change of changes) out.line(`would ${formatChange(change)}`)
     if (changes.length === 0) out.line(`${plan.project} would not change`)
     const kept = plan.orphans.flatMap(({ name, is_removed }) => (is_removed ? [] : name))
     if (kept.length > 0)
-      out.line(printable(`no longer in the file: ${kept.join(', ')}; to remove: --remove-orphans`))
-    if (!err.hidesProgress) for (const line of describeUnchanged(plan)) err.line(line)
+      out.line(`no longer in the file: ${kept.join(', ')}; to remove: --remove-orphans`)
+    if (!err.hidesProgress) for (const line of describeUnchanged(plan)) err.print(line)
   }
   // They name services, since the plan does not tell which of their containers are affected.
   const events = changes.flatMap(({ event }) => event ?? [])

@@ -19,7 +19,7 @@ export const printServices = async (
   const { out } = context
   const host = await requireHost(context)
   const { index: _, ...placement } = await host.hosts()
-  if (json) out.line(JSON.stringify(placement, null, 2))
+  if (json) out.print(JSON.stringify(placement, null, 2))
   else
     out.write(
       renderPlacement(
@@ -44,7 +44,7 @@ export const printNodesAndServices = async (
   const nowMs = Date.now()
   const prefix = commandPrefix(context)
   if (json) {
-    out.line(JSON.stringify(cluster ? withReplicas(nodes, cluster, nowMs) : nodes, null, 2))
+    out.print(JSON.stringify(cluster ? withReplicas(nodes, cluster, nowMs) : nodes, null, 2))
   } else if (cluster) {
     const others = withMachines(cluster.machines, withoutHostNode(nodes, cluster.placement))
     if (others.length > 0) out.write(`${renderNodes(others, out, nowMs, prefix)}\n`)

@@ -1,6 +1,5 @@
 // A command's connection to a remembered cluster. Nothing is read or opened before its first use.
 import { CommandError } from '../../lib/command-error.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import type { ClusterSession, ConnectContext } from '../context.ts'
 import { requireCluster } from './cluster-store.ts'
 import { createSshOpener, type HostLogin, type OpenHostLogin } from './host-login.ts'
@@ -83,7 +82,7 @@ export const openClusterSession = (
     const next = await connect(false)
     current = Promise.resolve(next)
     if (next.host.id !== before?.host.id)
-      context.err.line(printable(`cluster ${name}, now through ${next.host.name}`))
+      context.err.line(`cluster ${name}, now through ${next.host.name}`)
   }
 
   return {

@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
 import { describeError } from '../../lib/errors.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { deadlineSignal } from '../../lib/time.ts'
 import type { ConnectContext } from '../context.ts'
@@ -21,8 +20,7 @@ export const updateMemory = async (
   { env, err, signal }: Pick<ConnectContext, 'env' | 'err' | 'signal'>,
 ): Promise<void> => {
   for (const [{ name }, error] of failures)
-    if (!needsPassword(error))
-      warn(err, printable(`${name} is passed over: ${describeError(error)}`))
+    if (!needsPassword(error)) warn(err, `${name} is passed over: ${describeError(error)}`)
   const hosts = mayBeBehind(roster)
     ? [host, ...cluster.hosts.filter((other) => other !== host)]
     : learnHosts(cluster, roster)
@@ -35,8 +33,8 @@ export const updateMemory = async (
     added.map(async (each) => {
       const error = await findLoginError(each, open, options)
       signal.throwIfAborted()
-      err.line(printable(`learned of ${each.name} in the cluster ${cluster.name}: ${each.login}`))
-      if (error) warn(err, printable(describeLoginError(each, error)))
+      err.line(`learned of ${each.name} in the cluster ${cluster.name}: ${each.login}`)
+      if (error) warn(err, describeLoginError(each, error))
     }),
   )
   // With a read-only HOME, the next command finds out the same again.

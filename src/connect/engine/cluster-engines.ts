@@ -73,7 +73,7 @@ export const listServiceViews = async ({
   node ? withTimeout(node, RESPONSE_TIMEOUT_MS).services() : []
 
 export const warnOfPartialView = (reason: string, { err }: Pick<ConnectContext, 'err'>): void =>
-  warn(err, `other hosts are left out: ${printable(reason)}`)
+  warn(err, `other hosts are left out: ${reason}`)
 
 /** With `needsIdleHosts`, a host that runs nothing is missed too. */
 export type HostCoverage = { needsIdleHosts?: boolean }
@@ -127,7 +127,7 @@ export const readEachEngine = async <Item>(
   const readOrWarn = (engine: HostEngine): Promise<Item[]> =>
     read(engine).catch((error: unknown) => {
       if (engine.isLocal || signal.aborted) throw error
-      warn(err, printable(`the host ${engine.host} is left out: ${describeError(error)}`))
+      warn(err, `the host ${engine.host} is left out: ${describeError(error)}`)
       return []
     })
   return (await Promise.all(engines.map(readOrWarn))).flat()

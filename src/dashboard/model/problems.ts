@@ -21,7 +21,7 @@ export const listProblems = (
 ): DashboardProblem[] => {
   const undiagnosed = [...items.values()]
     .filter((item) => TOP_LEVEL_KINDS.includes(item.kind) && isProblem(item))
-    .filter((item) => !item.fault && !isSymptom(item, items))
+    .filter((item) => !item.fault && !isOnFailedHost(item, items))
     .concat(listFurtherWarnings(items, context))
     .sort(
       (a, b) =>
@@ -39,15 +39,11 @@ export const listProblems = (
 const lookUp = (items: Items, ids: readonly string[] = []): DashboardItem[] =>
   ids.flatMap((id) => items.get(id) ?? [])
 
-/** Whether the problem of its host or of a dependency explains it. */
-const isSymptom = (item: DashboardItem, items: Items): boolean => {
-  const isOnFailedHost = ({ parents }: DashboardItem): boolean =>
-    lookUp(items, parents).some(({ kind, level }) => kind === 'host' && level === 'down')
-  if (item.kind !== 'service') return !item.source && isOnFailedHost(item)
-  const failing = lookUp(items, item.parts).filter(isProblem)
-  if (failing.length > 0) return failing.every(isOnFailedHost)
-  return lookUp(items, item.needs).some((needed) => isOut(needed) || needed.fault === needed.id)
-}
+/** The diagnosis does not know plain nodes, which a lost host takes with it. */
+const isOnFailedHost = ({ kind, source, parents }: DashboardItem, items: Items): boolean =>
+  kind !== 'service' &&
+  !source &&
+  lookUp(items, parents).some((each) => each.kind === 'host' && each.level === 'down')
 
 /** The warnings of hosts whose state already describes a fault. */
 const listFurtherWarnings = (items: Items, context: ModelContext): DashboardItem[] =>

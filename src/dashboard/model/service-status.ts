@@ -22,7 +22,7 @@ export const serviceStatus = (
   if (service.state === 'stopping') return { level: 'busy', state: 'is being removed' }
   const name = serviceKeyOf(service)
   const [fault] = faults.get(`service/${name}`) ?? []
-  const status = service.schedule ? scheduleStatus(subject) : undiagnosedStatus(subject)
+  const status = service.schedule ? scheduleStatus(subject) : activityStatus(subject)
   // A failed update must not hide that the service is stopped.
   if (!fault || (status.isUnavailable && fault.id !== `service/${name}`)) return status
   const since =
@@ -41,21 +41,18 @@ const scheduleStatus = ({ service, replicas, job }: ServiceSubject): ItemStatus 
   return { level: 'ok', state: 'is scheduled' }
 }
 
-/** Only the diagnosis declares an outage. It leaves out what a user has stopped or paused. */
-const undiagnosedStatus = ({ service, replicas, parts }: ServiceSubject): ItemStatus => {
-  const { state, trouble, run } = service
+/** The diagnosis alone judges health. It leaves out what a user has stopped or paused, which is shown all the same. */
+const activityStatus = ({
+  service: { state, run },
+  replicas,
+  parts,
+}: ServiceSubject): ItemStatus => {
   const ready = replicas.filter((replica) => replica.ready).length
   const readiness = `has ${ready} of ${replicas.length} ready`
-  const failing = oldestProblem(parts)
-  if (failing || state === 'failed') {
-    return {
-      ...(failing
-        ? causedBy(failing)
-        : { reason: trouble?.reason, steps: trouble?.steps, since: parts[0]?.since }),
-      level: 'warn',
-      state: state === 'stopped' && ready === 0 ? 'is stopped' : readiness,
-      isUnavailable: ready === 0 && !run,
-    }
+  const halted = parts.find((part) => ['stopped', 'paused'].map(statePhrase).includes(part.state))
+  if (halted) {
+    const phrase = state === 'stopped' && ready === 0 ? 'is stopped' : readiness
+    return { ...causedBy(halted), level: 'warn', state: phrase, isUnavailable: ready === 0 && !run }
   }
   if (state === 'updating') return { level: 'busy', state: 'is being updated' }
   if (replicas.some(({ moving }) => moving)) return { level: 'busy', state: 'is placing replicas' }

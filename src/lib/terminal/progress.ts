@@ -1,3 +1,4 @@
+import { printable } from './printable.ts'
 import type { Screen } from './screen.ts'
 import { truncate } from './text-width.ts'
 import { createTransferLineFilter } from './transfer-lines.ts'
@@ -28,7 +29,7 @@ export const createProgress = (screen: Screen): Progress => {
     screen.write('\r\x1b[K')
   }
   const show = (message: string): void => {
-    screen.write(screen.paint('dim', truncate(message, (screen.columns ?? 80) - 1)))
+    screen.write(screen.paint('dim', truncate(printable(message), (screen.columns ?? 80) - 1)))
     shown = new AbortController()
     // Other output, such as that of a build beside the node's start, takes the line.
     screen.beforeWrite?.(clear, shown.signal)

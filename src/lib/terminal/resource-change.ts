@@ -1,6 +1,5 @@
 // Compose's progress events. Programs such as Ansible take a `Working` event for a change.
 
-import { printable } from './printable.ts'
 import type { Screen } from './screen.ts'
 
 const TEXTS = {
@@ -60,5 +59,5 @@ export const recordPlannedChange = (err: Screen, change: ResourceChange): void =
 export const reportChange = (err: Screen, change: ResourceChange, statuses = STATUSES): void => {
   const { id, text } = toEvent(change, 'Done')
   if (err.record) recordChange(err, change, statuses)
-  else if (!err.hidesProgress) err.line(printable(` ${id} ${text}`))
+  else if (!err.hidesProgress) err.line(` ${id} ${text}`)
 }

@@ -1,4 +1,5 @@
 import type { Writable } from 'node:stream'
+import { printable, printableLines } from './printable.ts'
 
 const STYLE_CODES = {
   bold: 1,
@@ -30,7 +31,10 @@ export type Screen = {
   write(text: string): void
   /** Writes raw bytes; resolves when the reader can take more. */
   pass(bytes: Uint8Array): Promise<void>
+  /** One line, with all that could control a terminal escaped. */
   line(text?: string): void
+  /** Lines as they are, for JSON, values and painted text. Whatever comes from elsewhere must be `printable`. */
+  print(text: string): void
   /** `text` in `style`, or unchanged if colours are disabled. */
   paint(style: Style | undefined, text: string): string
   /** Calls `listener` whenever the terminal is resized, until the signal aborts. */
@@ -54,6 +58,20 @@ const createPaint =
   (colours: boolean): Screen['paint'] =>
   (style, text) =>
     colours && style && text ? `\x1b[${STYLE_CODES[style]}m${text}\x1b[0m` : text
+
+const toWriters = (write: (text: string) => unknown): Pick<Screen, 'write' | 'line' | 'print'> => ({
+  write: (text) => void write(text),
+  line: (text = '') => void write(`${printable(text)}\n`),
+  print: (text) => void write(`${text}\n`),
+})
+
+/** The same screen, whose text goes to `write`. */
+export const withWriter = (screen: Screen, write: (text: string) => unknown): Screen => ({
+  ...screen,
+  ...toWriters(write),
+})
+
+export const mute = (screen: Screen): Screen => withWriter(screen, () => {})
 
 /**
  * Wraps an output stream. Honours NO_COLOR and FORCE_COLOR; COLUMNS overrides the terminal's width.
@@ -83,12 +101,11 @@ export const createScreen = (output: OutputStream, env: NodeJS.ProcessEnv): Scre
     get rows() {
       return output.rows || undefined
     },
-    write: (text) => void write(text),
+    ...toWriters(write),
     pass: async (bytes) => {
       // An error of the stream ends the process.
       if (write(bytes) === false) await new Promise((resolve) => output.once('drain', resolve))
     },
-    line: (text = '') => void write(`${text}\n`),
     paint: createPaint(colours),
     mask: (secrets) => {
       // Also as `--progress json` spells them. The longest go first, since one may contain another.
@@ -124,9 +141,13 @@ export const restyle = (
 
 export const WARNING_LABEL = 'warning:'
 
-/** Prints a warning. Text from members, children or files must already be `printable`. */
-export const warn = (err: Pick<Screen, 'line' | 'paint'>, text: string): void =>
-  err.line(`${err.paint('yellow', WARNING_LABEL)} ${text}`)
+type WarningScreen = Pick<Screen, 'print' | 'paint'>
+
+/** For a warning that has several lines. */
+export const warnInLines = (err: WarningScreen, text: string): void =>
+  err.print(`${err.paint('yellow', WARNING_LABEL)} ${printableLines(text)}`)
+
+export const warn = (err: WarningScreen, text: string): void => warnInLines(err, printable(text))
 
 /** Standard input; only a terminal has `setRawMode`. */
 export type Stdin = AsyncIterable<Uint8Array> & {

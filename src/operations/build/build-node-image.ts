@@ -3,7 +3,6 @@ import { join, relative, resolve } from 'node:path'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { readFileIfExists } from '../../lib/files.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { readNodeProject, SERFNODE_YML } from '../../spec/node-file/project.ts'
 import { ensureSerfnodeImage, isSerfnodeImage } from '../base-image/base-image.ts'
@@ -42,7 +41,7 @@ export const buildNodeImage = async (
   await assertFolder(dir, displayPath)
   const plan = await planBuild(dir, options.from)
   for (const warning of plan.warnings) {
-    warn(context.err, printable(warning))
+    warn(context.err, warning)
   }
   const docker = await context.docker()
   if (findBaseImages(plan.replaced.Dockerfile).some(isSerfnodeImage))

@@ -8,7 +8,6 @@ import { probeHost } from '../../connect/clusters/probe-host.ts'
 import { type SshLoginOptions, withSshEngine } from '../../connect/engine/ssh-engine.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { CommandError } from '../../lib/command-error.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { findClusterIdentity } from '../../spec/compose/cluster-name.ts'
@@ -29,7 +28,7 @@ export const addCluster = async (
     adoptCluster(docker, options, context),
   )
   const names = hosts.map((host) => host.name).sort()
-  context.err.line(printable(`remembered the cluster ${name}: ${names.join(', ')}`))
+  context.err.line(`remembered the cluster ${name}: ${names.join(', ')}`)
   await confirmLogins(hosts.slice(1), options, context)
   await offerSelection(name, context)
 }
@@ -78,6 +77,6 @@ const confirmLogins = async (
     const mayAsk = stdin.isTTY && hasUnknownKey(errors[index])
     const error = mayAsk ? await findLoginError(host, open, { signal }) : errors[index]
     signal.throwIfAborted()
-    if (error) warn(err, printable(describeLoginError(host, error)))
+    if (error) warn(err, describeLoginError(host, error))
   }
 }

@@ -1,7 +1,6 @@
 import { createHostClient } from '../../connect/api/host-client.ts'
 import { type HostProbe, mayBeBehind, probeHost } from '../../connect/clusters/probe-host.ts'
 import type { ConnectContext } from '../../connect/context.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { deadlineSignal } from '../../lib/time.ts'
 import { findClusterIdentity } from '../../spec/compose/cluster-name.ts'
 import { spreadClusterName } from './name-cluster.ts'
@@ -23,8 +22,7 @@ export const announceCluster = async (
     const identity = findClusterIdentity(roster.hosts)
     if (!identity) return
     const host = roster.hosts.find(({ id }) => id === roster.self)?.name ?? roster.self
-    if (!context.err.hidesProgress)
-      context.err.line(printable(`cluster ${identity.name}, through ${host}`))
+    if (!context.err.hidesProgress) context.err.line(`cluster ${identity.name}, through ${host}`)
     if (!mayBeBehind(roster))
       await spreadClusterName(createHostClient(docker, nodeId, signal), identity, roster.hosts)
   } catch {

@@ -7,6 +7,7 @@ import { primaryContainerName } from '../../connect/nodes/nodes.ts'
 import type { ContainerSummary, Docker } from '../../drivers/docker/client.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { parseReplicaId, toServiceKey } from '../../lib/replica-key.ts'
+import { mute } from '../../lib/terminal/screen.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { PORT_PUBLISHER } from '../../runtime/replicas/rollout.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
@@ -98,7 +99,7 @@ export const findProjectQuietly = async (
   context: OperationContext,
 ): Promise<LoadedProject | undefined> => {
   if (context.inNode) return undefined
-  const silent = { ...context, err: { ...context.err, line: () => {} } }
+  const silent = { ...context, err: mute(context.err) }
   return findProject(options, silent, { skipsEnvFiles: true }).catch(() => undefined)
 }
 

@@ -2,7 +2,6 @@ import { realpath, stat } from 'node:fs/promises'
 import { isAbsolute, posix } from 'node:path'
 import { addAbortSignal, PassThrough, Readable } from 'node:stream'
 import { CommandError } from '../../lib/command-error.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { isReplaceable, writeOutput } from '../../lib/write-output.ts'
 import type { ReplicaContainer } from '../containers/replicas.ts'
@@ -59,7 +58,7 @@ const toAbsolute = (path: string, cwd: string): string =>
 const warnSkipped =
   ({ err }: StreamingContext) =>
   (name: string): void =>
-    warn(err, `${printable(name)} is skipped: it is no file, folder or link`)
+    warn(err, `${name} is skipped: it is no file, folder or link`)
 
 const noFolderError = (folder: string): CommandError =>
   new CommandError('not-found', `copy into ${folder}: there is no such folder`)

@@ -1,4 +1,5 @@
 // `host add` for a cluster that exists.
+
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { listClusterNames } from '../../connect/clusters/cluster-store.ts'
 import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
@@ -8,7 +9,7 @@ import { findHostNode, requireHost } from '../../connect/nodes/find-host.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { shellQuote } from '../../lib/strings.ts'
-import { warn } from '../../lib/terminal/screen.ts'
+import { warnInLines } from '../../lib/terminal/screen.ts'
 import type { OperationContext, StreamingContext } from '../context.ts'
 import { reportRisks } from '../hosts/report-risks.ts'
 import { assertRunsRemoteNodes } from '../run-node/security-modes.ts'
@@ -54,7 +55,7 @@ export const addHosts = async (
     const taken = machines.flatMap((each) => findTakenName(each, cluster?.liveNames ?? []) ?? [])
     // Earlier releases add one such machine, and scripts may rely on that.
     assertNoProblems([...failures, ...problems, ...(logins.length > 1 ? taken : [])], context)
-    for (const { message } of taken) warn(context.err, message)
+    for (const { message } of taken) warnInLines(context.err, message)
     const alternative =
       cluster && !yes ? await findAlternative(cluster, logins, context) : undefined
     await askConsent({ machines, installsDocker, alternative }, context)
@@ -66,7 +67,7 @@ export const addHosts = async (
         companions,
         onAdded: machine === all.at(-1) ? conclude : undefined,
       }
-      context.out.line(await addMachine(machine, addition, context))
+      context.out.print(await addMachine(machine, addition, context))
     }
     await addInTurn({ all }, add, context)
   })

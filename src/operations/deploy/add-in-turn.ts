@@ -14,7 +14,9 @@ export const announceMachine = (
   all: readonly NamedMachine[],
   { err }: Pick<OperationContext, 'err'>,
 ): void =>
-  err.line(err.paint('bold', `[${all.indexOf(machine) + 1}/${all.length}] ${nameMachine(machine)}`))
+  err.print(
+    err.paint('bold', `[${all.indexOf(machine) + 1}/${all.length}] ${nameMachine(machine)}`),
+  )
 
 /**
  * Adds the machines that are not `done`. A failure does not keep the others out, but the command then
@@ -36,7 +38,7 @@ export const addInTurn = async <Machine extends NamedMachine>(
       added.push(machine)
     } catch (error) {
       if (signal.aborted) break
-      for (const line of formatError(error, err, commandPrefix(context))) err.line(line)
+      for (const line of formatError(error, err, commandPrefix(context))) err.print(line)
     }
   }
   if (added.length === all.length) return
@@ -46,6 +48,6 @@ export const addInTurn = async <Machine extends NamedMachine>(
     'to continue, repeat this command',
   ].join('\n')
   // An interrupted command prints no error.
-  if (signal.aborted) err.line(hint)
+  if (signal.aborted) err.print(hint)
   throw new CommandError('failed', `added ${added.length} of ${all.length} machines`, { hint })
 }

@@ -4,7 +4,6 @@ import type { HostClient } from '../../connect/api/host-client.ts'
 import { hasApiCode } from '../../connect/api/node-error.ts'
 import { isHostReachable } from '../../connect/engine/host-engines.ts'
 import { joinHostPort } from '../../lib/net.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress, type Progress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { pollUntil } from '../../lib/time.ts'
@@ -44,7 +43,7 @@ export const awaitJoined = async (
   if (state === 'only-host')
     return warn(err, 'no other host is up in that cluster, so the tunnel is not checked')
   const name = await checkNewHost({ nodes, added, id }, context)
-  err.line(printable(`${name} has joined the cluster`))
+  err.line(`${name} has joined the cluster`)
 }
 
 /** The agent of a new host restarts once, when it learns the settings of `host set`. */
@@ -75,9 +74,7 @@ const awaitListed = async (localHost: HostClient, id: string, progress: Progress
     if (fetching !== lastFetching)
       [deadline, lastFetching] = [performance.now() + JOIN_TIMEOUT_MS, fetching]
     if ((host && !fetching) || performance.now() >= deadline) return host ? 'joined' : 'absent'
-    progress.update(
-      host ? printable(`${host.name} is fetching ${fetching}`) : 'waiting for it to join',
-    )
+    progress.update(host ? `${host.name} is fetching ${fetching}` : 'waiting for it to join')
   }
 }
 

@@ -106,7 +106,7 @@ const tryAddresses = async (trial: Trial): Promise<AddressChoice | undefined> =>
   progress.done()
   const taken = chosen.candidate.address
   const skipped = candidates[0]?.address ?? taken
-  for (const name of chosen.untried) warn(trial.err, printable(`${name} could not try ${taken}`))
+  for (const name of chosen.untried) warn(trial.err, `${name} could not try ${taken}`)
   if (skipped !== taken) {
     const problem = `not every host can connect to ${skipped}, TCP port ${port}, so the new host uses ${taken}`
     warn(

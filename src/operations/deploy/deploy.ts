@@ -2,7 +2,6 @@ import type { Docker } from '../../drivers/docker/client.ts'
 import { parseEngineAddress } from '../../drivers/docker/endpoint/address.ts'
 import type { SshHost } from '../../drivers/docker/endpoint/ssh.ts'
 import { CommandError } from '../../lib/command-error.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { isSerfnodeImage } from '../base-image/base-image.ts'
@@ -99,7 +98,7 @@ export const deploy = async (
   }
   const { settings, warnings } = await checkNode(imageEngine, node, nodeImage.image.Config.Env)
   for (const warning of warnings) {
-    warn(err, printable(warning))
+    warn(err, warning)
   }
   if (!cluster.token && remote !== local)
     err.line('no node is running on this Docker engine, so the new node starts a new cluster')

@@ -6,7 +6,6 @@ import { withEngine } from '../../connect/engine/with-engine.ts'
 import { requireHostNode } from '../../connect/nodes/find-host.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { joinHostPort } from '../../lib/net.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { ensureSerfnodeImage, findImageSources } from '../base-image/base-image.ts'
 import { recordHostLogin } from '../clusters/host-logins.ts'
 import { assertClusterName, nameCluster } from '../clusters/name-cluster.ts'
@@ -126,6 +125,6 @@ const reportCluster = async (
     isAlone || !host.gossip ? host.name : `${host.name} at ${host.gossip.addr}`,
   )
   const count = isAlone ? '1 host' : `${hosts.length} hosts`
-  err.line(printable(`the cluster ${name} has ${count}: ${names.join(', ')}`))
+  err.line(`the cluster ${name} has ${count}: ${names.join(', ')}`)
   err.line(`next, in the folder of your Compose file: ${await offerSelection(name, context)} up`)
 }

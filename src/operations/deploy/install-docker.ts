@@ -50,8 +50,7 @@ export const installDocker = async (
   const onLine = (line: string): void => {
     recentLines.push(printable(line))
     if (recentLines.length > 10) recentLines.shift()
-    if (progress.rewrites || line.startsWith(WAITING))
-      progress.update(`installing Docker: ${printable(line)}`)
+    if (progress.rewrites || line.startsWith(WAITING)) progress.update(`installing Docker: ${line}`)
   }
   const values = {
     NOT_DEBIAN,

@@ -1,5 +1,4 @@
 import { describeError } from '../../lib/errors.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
 import type { OperationContext } from '../context.ts'
 
@@ -25,7 +24,7 @@ export const withUndoLog = async <T>(
     if (steps.length > 0) err.line(`undoing the changes on ${hostName}`)
     for (const { description, revert } of steps.reverse()) {
       await revert().catch((error: unknown) =>
-        err.line(printable(`could not undo the change to ${description}: ${describeError(error)}`)),
+        err.line(`could not undo the change to ${description}: ${describeError(error)}`),
       )
     }
     throw failure

@@ -67,7 +67,7 @@ export const checkNewHost = async (
       await pause(RETRY_MS, signal)
       continue
     }
-    for (const line of formatProblems(findings.map(asWarning), err.paint)) err.line(line)
+    for (const line of formatProblems(findings.map(asWarning), err.paint)) err.print(line)
     if (result === 'alone') warn(err, 'no other host is up, so that is not checked')
     return name
   }

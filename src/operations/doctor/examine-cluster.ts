@@ -5,7 +5,6 @@ import { PEER_PORT } from '../../cluster/catalog/tags.ts'
 import { type HostClient, withTimeout } from '../../connect/api/host-client.ts'
 import { connectHostEngine } from '../../connect/engine/host-engines.ts'
 import { deferred } from '../../lib/async.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
 import { hostFaultId, joinWords } from '../../views/diagnosis/problem.ts'
 import { isHostReporting } from '../../views/diagnosis/replica-diagnosis.ts'
@@ -38,7 +37,7 @@ export const examineCluster = async (
   )
   const pending = new Set(hosts.map(({ host }) => host))
   const showProgress = (): void =>
-    progress.update(printable(`checking ${joinWords([...pending].map(({ name }) => name))}`))
+    progress.update(`checking ${joinWords([...pending].map(({ name }) => name))}`)
   // Not the command's signal: after Ctrl-C, the helpers still have to be removed.
   const connections = new AbortController()
   const gateway = { ...nodes[0], signal: connections.signal }

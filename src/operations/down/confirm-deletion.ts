@@ -1,6 +1,5 @@
 import type { Docker } from '../../drivers/docker/client.ts'
 import { CommandError } from '../../lib/command-error.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { findClusterIdentity } from '../../spec/compose/cluster-name.ts'
 import { parseCopyName } from '../../spec/service/volume-copies.ts'
 import { nameOfHost } from '../../views/diagnosis/custody-notes.ts'
@@ -31,7 +30,7 @@ export const confirmDeletion = async (
   const lines = [...new Set((await Promise.all(perHost)).flat())].sort()
   if (lines.length === 0) return
   for (const line of [`this deletes the data of ${scope.project} for good:`, ...lines])
-    context.err.line(printable(line))
+    context.err.line(line)
   const answer = await confirm(`Delete these volumes from the cluster ${cluster.name}?`, context)
   if (answer) return
   throw new CommandError('failed', 'nothing was stopped or deleted', {

@@ -10,7 +10,6 @@ import { refuseOldNode } from '../../connect/nodes/refuse-old-hosts.ts'
 import type { ContainerSummary, Docker, DockerNetwork } from '../../drivers/docker/client.ts'
 import { describeError } from '../../lib/errors.ts'
 import { splitServiceKey } from '../../lib/replica-key.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { recordChange } from '../../lib/terminal/resource-change.ts'
 import { warn } from '../../lib/terminal/screen.ts'
@@ -122,7 +121,7 @@ export const downProject = async (
       : []
   if (host && volumes) await forgetVolumes(host, (volume) => isInVolumeScope(volume, volumes))
   for (const line of current ? describeAbsentHosts(current, volumes, commandPrefix(context)) : [])
-    context.err.line(printable(line))
+    context.err.line(line)
   // Remove containers that no node knows about any more. Orphans that were left alone would look like another app.
   const orphans = existing.filter(
     (each) => project && !isDefined(project, each) && (names?.includes(each) ?? true),
@@ -244,9 +243,7 @@ const cleanEngine = async (
       context.signal.throwIfAborted()
       warn(
         context.err,
-        printable(
-          `a host keeps its saved logs until you repeat this command: ${describeError(error)}`,
-        ),
+        `a host keeps its saved logs until you repeat this command: ${describeError(error)}`,
       )
     })
   }

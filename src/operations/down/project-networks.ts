@@ -8,7 +8,6 @@ import type { ContainerSummary, Docker, DockerNetwork } from '../../drivers/dock
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { describeError } from '../../lib/errors.ts'
 import { isInProject, serviceKeyOf, toServiceKey } from '../../lib/replica-key.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { reportChange } from '../../lib/terminal/resource-change.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { pollUntil } from '../../lib/time.ts'
@@ -77,14 +76,14 @@ export const awaitNetworkRemoval = async (
     engines.map((engine) =>
       settle(engine).catch((error: unknown) => {
         if (engine === docker || context.signal.aborted) throw error
-        warn(context.err, printable(`could not check another host: ${describeError(error)}`))
+        warn(context.err, `could not check another host: ${describeError(error)}`)
       }),
     ),
   )
   if (context.err.hidesProgress) return
   for (const name of [...isGone.keys()].sort()) {
     if (isGone.get(name)) reportChange(context.err, { kind: 'Network', name, action: 'remove' })
-    else context.err.line(printable(` Network ${name} Resource is still in use`))
+    else context.err.line(` Network ${name} Resource is still in use`)
   }
 }
 

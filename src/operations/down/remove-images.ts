@@ -1,6 +1,5 @@
 import type { Docker } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { recordChange } from '../../lib/terminal/resource-change.ts'
 import { isInternalReference } from '../../runtime/images/release-tag.ts'
 import { ignoreNotFound } from '../../runtime/remove-container.ts'
@@ -37,11 +36,11 @@ export const removeImages = async (
       for (const tag of image.RepoTags.filter(isInternalReference))
         await ignoreNotFound(docker.removeImage(tag))
       await docker.removeImage(name)
-      err.line(printable(`deleted image ${name}`))
+      err.line(`deleted image ${name}`)
       recordChange(err, { kind: 'Image', name, action: 'remove' })
     } catch (error) {
       if (!isDockerError(error, 'conflict')) throw error
-      err.line(printable(`kept image ${name}: a container uses it`))
+      err.line(`kept image ${name}: a container uses it`)
     }
   }
 }

@@ -1,7 +1,6 @@
 import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
 import { joinHostPort } from '../../lib/net.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { notRunningError, selectReplicas } from '../containers/replicas.ts'
 import type { OperationContext } from '../context.ts'
@@ -39,7 +38,7 @@ export const forwardPort = async (
     }))
   }
   const dial = createServiceDialer({ findTargets, signal })
-  const onError = (error: unknown): void => warn(err, printable(describeError(error)))
+  const onError = (error: unknown): void => warn(err, describeError(error))
   const port = await servePort({ port: ports.local, dial, onError, signal }).catch(
     (error: unknown) => {
       throw explainListenError(error, ports)

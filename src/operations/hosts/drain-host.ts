@@ -1,7 +1,6 @@
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { toServiceKey } from '../../lib/replica-key.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { listCopies } from '../../views/diagnosis/copy-notes.ts'
 import { listVolumes } from '../../views/diagnosis/custody-notes.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
@@ -55,7 +54,7 @@ const copyRemainingData = async (
   const volumes = listUncopied(placement, host.id)
   if (volumes.length > 0) {
     const note = `only on ${host.name}, without a standby copy: ${listVolumes({ volumes })}; that data is unavailable while ${host.name} is off`
-    context.err.line(printable(note))
+    context.err.line(note)
   }
   if (uncopied) throw uncopied
   const copied = placement.custody?.standbys.filter(isOnHost).flatMap(({ services }) => services)
@@ -65,5 +64,5 @@ const copyRemainingData = async (
     .filter((key) => copied?.includes(key))
   if (running.length === 0) return
   const advice = `later writes on ${host.name} are not in the copy; to lose none, before you switch it off, take these offline: ${commandPrefix(context)} stop ${[...new Set(running)].join(' ')}`
-  context.err.line(printable(advice))
+  context.err.line(advice)
 }

@@ -1,7 +1,6 @@
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../lib/command-error.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import type { PlacementView, ReplicaView } from '../../views/placement-view.ts'
 import {
@@ -42,17 +41,14 @@ export const printMoves = (
   const moves = findMoves(before, after)
   for (const { replica, from } of moves) {
     out.line(
-      printable(
-        `${replicaName(replica)}  ${formatStuck(replica, commandPrefix(context)) ?? `${from} -> ${replicaHostName(after, replica)}`}`,
-      ),
+      `${replicaName(replica)}  ${formatStuck(replica, commandPrefix(context)) ?? `${from} -> ${replicaHostName(after, replica)}`}`,
     )
   }
   if (moves.length === 0) out.line('no replica moves')
   const stuck = moves.flatMap(({ replica }) =>
     replica.stuck && replica.members_needed ? replica : [],
   )
-  for (const line of new Set(stuck.map((member) => describeMembers(after, member))))
-    out.line(printable(line))
+  for (const line of new Set(stuck.map((member) => describeMembers(after, member)))) out.line(line)
 }
 
 /** `count` includes `replica`. It changes too often for output that cannot be rewritten. */
@@ -99,7 +95,7 @@ export const followMoves = async (
       ({ status }) => status?.state === 'failed' || (status?.restarts ?? 0) > 2,
     )
     if (first && !failing && performance.now() < deadline) {
-      progress.update(printable(describeMove(first, progress.rewrites ? pending.length : 1)))
+      progress.update(describeMove(first, progress.rewrites ? pending.length : 1))
       return undefined
     }
     progress.done()

@@ -14,7 +14,6 @@ import type {
 import type { ContainerCreate } from '../../drivers/docker/container-types.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { inspectIfExists, NAME_RESERVATION } from '../../drivers/docker/inspect.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress, type Progress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { pollUntil } from '../../lib/time.ts'
@@ -133,10 +132,7 @@ const warnOfIgnoredSerfIp = async (
   const status = await fetchNodeStatus(docker, node.Id)
   if (status ? status.serf_ip === wanted : node.Config.Env.includes(`SERF_IP=${wanted}`)) return
   const command = `${commandPrefix(context)} host address ${status?.name ?? 'HOST'} ${wanted}`
-  warn(
-    context.err,
-    printable(`SERF_IP is ignored, because this host has a node already; run: ${command}`),
-  )
+  warn(context.err, `SERF_IP is ignored, because this host has a node already; run: ${command}`)
 }
 
 /** The variables that say which cluster to join, passed on from the caller's environment. */

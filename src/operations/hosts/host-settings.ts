@@ -1,6 +1,5 @@
 import type { ApiBody } from '../../api/schema/components.ts'
 import { requireHost } from '../../connect/nodes/find-host.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { pollUntil } from '../../lib/time.ts'
@@ -31,7 +30,7 @@ export const applyHostSettings = async (
   const settings = await loadIngressChanges(changes, context.cwd)
   const client = await findOrStartHost(context)
   const cluster = await client.hosts()
-  for (const text of checkNamesInSettings(settings, cluster)) warn(context.err, printable(text))
+  for (const text of checkNamesInSettings(settings, cluster)) warn(context.err, text)
   await checkFloatingAddress(client, settings['floating_address'])
   await client.post('/v1/settings', { settings })
   const listRebinding = settings['cluster_bind'] === '' ? watchDefaultBinding(client) : undefined
@@ -95,7 +94,7 @@ const awaitApplied = async (
     const view = await read().catch(() => undefined)
     const pending = view?.hosts.flatMap(({ name, state }) => (state === 'pending' ? name : []))
     if (!pending?.length) return view
-    progress.update(printable(`waiting for ${pending.join(', ')}`))
+    progress.update(`waiting for ${pending.join(', ')}`)
     return undefined
   }
   const timing = { timeoutMs: APPLY_TIMEOUT_MS, intervalMs: POLL_MS, signal: context.signal }

@@ -1,7 +1,6 @@
 import { hasCause } from '../../drivers/docker/causes.ts'
 import type { Docker, DockerNetwork } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import type { OperationContext } from '../context.ts'
 
@@ -9,7 +8,7 @@ import type { OperationContext } from '../context.ts'
 export const removeNetwork = async (
   docker: Pick<Docker, 'inspectNetwork' | 'removeNetwork'>,
   { Id, Name }: Pick<DockerNetwork, 'Id' | 'Name'>,
-  err: Pick<OperationContext['err'], 'line' | 'paint'>,
+  err: Pick<OperationContext['err'], 'print' | 'paint'>,
 ): Promise<boolean> => {
   try {
     await docker.removeNetwork(Id)
@@ -24,7 +23,7 @@ export const removeNetwork = async (
       users,
       `on its host, run: docker network rm ${Name}`,
     )
-    warn(err, printable(`the Docker network ${Name} stays: ${reason}`))
+    warn(err, `the Docker network ${Name} stays: ${reason}`)
     return false
   }
 }

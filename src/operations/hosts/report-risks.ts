@@ -1,7 +1,6 @@
 import { type HostClient, withTimeout } from '../../connect/api/host-client.ts'
 import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { stableHash } from '../../lib/hash.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import type { RiskPrefixes } from '../../views/text/describe-risks.ts'
 import type { OperationContext } from '../context.ts'
 
@@ -29,7 +28,7 @@ export const reportRisks = async (
     const digest = risks.length > 0 ? stableHash(risks) : ''
     if (hosts < 2 || digest === reported) return
     const { summarizeRisks } = await import('../../views/text/describe-risks.ts')
-    for (const line of summarizeRisks(risks, toRiskPrefixes(context))) err.line(printable(line))
+    for (const line of summarizeRisks(risks, toRiskPrefixes(context))) err.line(line)
     await client.post('/v1/risks/reported', { digest })
   } catch {
     // The command has done its work, and the next command asks again.

@@ -4,7 +4,7 @@ import { type EngineFeatures, readEngineFeatures } from '../../drivers/docker/en
 import { stableHash } from '../../lib/hash.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { recordWork } from '../../lib/terminal/resource-change.ts'
-import { warn } from '../../lib/terminal/screen.ts'
+import { warn, warnInLines } from '../../lib/terminal/screen.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { ComposeBuild, StringMap } from '../../spec/compose/model.ts'
 import { buildImage } from '../base-image/build-image.ts'
@@ -63,7 +63,7 @@ const prepareBuild = async (
   })
   const secrets = await readBuildSecrets(project, build.secrets ?? [], {
     service,
-    warn: (text) => warn(err, text),
+    warn: (text) => warnInLines(err, text),
   })
   const { dockerfileName: dockerfile, folders } = source
   // Another Dockerfile or target reads other files, and BuildKit drops those that a build does not read.
@@ -161,7 +161,7 @@ export const buildServices = async (
   const quiet = Boolean(flags.quiet || context.err.hidesProgress)
   const progress = createProgress(context.err)
   for (const prepared of builds.values()) {
-    for (const warning of prepared.warnings) warn(context.err, warning)
+    for (const warning of prepared.warnings) warnInLines(context.err, warning)
     if (!quiet) progress.update(`${prepared.service}: building ${prepared.options.tag}`)
     progress.done()
     const change = { kind: 'Image', name: prepared.options.tag, action: 'build' } as const

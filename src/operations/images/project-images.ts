@@ -6,9 +6,8 @@ import { readEngineFeatures } from '../../drivers/docker/engine-features.ts'
 import { formatImagePlatform } from '../../drivers/docker/platform.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
-import { warn } from '../../lib/terminal/screen.ts'
+import { warn, warnInLines } from '../../lib/terminal/screen.ts'
 import { type ServiceInputs, toIdentityFields } from '../../spec/compose/assemble-spec.ts'
 import { hookImageRefs } from '../../spec/compose/hooks.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
@@ -128,7 +127,8 @@ const pullDueImages = async (
     } catch (error) {
       if (signal.aborted || findBuilders(project, use.ref).length === 0) throw error
       progress.done()
-      if (found.get(key)?.image) warn(err, `${describeError(error)}; using the existing image`)
+      if (found.get(key)?.image)
+        warnInLines(err, `${describeError(error)}; using the existing image`)
     }
   }
 }
@@ -190,7 +190,7 @@ const describeImages = async (
     if (!choice.image) throw await missingImageError(use, isBuildable, deps)
     const notice = describeChoice(use, choice)
     if (notice) progress.done()
-    if (notice) warn(context.err, printable(notice))
+    if (notice) warn(context.err, notice)
     const [{ architectures }, { signal }] = [cluster, context]
     const origin = { deployed: choice.deployed, isBuildable, architectures, docker, signal }
     infos.set(imageKey(use), await toImageInfo(choice.image, use, origin))
@@ -203,7 +203,7 @@ const reportSkippedBuilds = (names: readonly string[], { progress, context }: Im
   if (names.length === 0 || context.err.hidesProgress) return
   progress.done()
   const list = names.join(', ')
-  context.err.line(printable(`not building ${list} again; after a change to the code, add --build`))
+  context.err.line(`not building ${list} again; after a change to the code, add --build`)
 }
 
 /** Pulls or builds the images of these services as needed, and returns them by service name. */

@@ -78,7 +78,7 @@ export const pullOnAllHosts = async (
   const warnOf = (error: unknown): void => {
     signal.throwIfAborted()
     progress?.done()
-    warn(err, printable(describeError(error)))
+    warn(err, describeError(error))
   }
 
   const mustBuild: string[] = []

@@ -2,7 +2,7 @@ import type { Docker } from '../../drivers/docker/client.ts'
 import { describeError } from '../../lib/errors.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { recordWork } from '../../lib/terminal/resource-change.ts'
-import { warn } from '../../lib/terminal/screen.ts'
+import { warnInLines } from '../../lib/terminal/screen.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { OperationContext } from '../context.ts'
 import { showLayers, transferError } from './pull-image.ts'
@@ -30,7 +30,7 @@ export const pushServiceImages = async (
           signal.throwIfAborted()
           const error = transferError(`${name}: push ${ref}`, cause)
           if (!ignorePushFailures) throw error
-          warn(err, describeError(error))
+          warnInLines(err, describeError(error))
         })
     }
   }

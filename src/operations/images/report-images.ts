@@ -4,7 +4,6 @@ import { createHostClient, type HostClient } from '../../connect/api/host-client
 import { findHostNode } from '../../connect/nodes/find-host.ts'
 import type { BuildProgress, Docker } from '../../drivers/docker/client.ts'
 import { describeError } from '../../lib/errors.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import type { ObtainedImage } from '../../runtime/images/owned-image-notes.ts'
 import type { OperationContext } from '../context.ts'
@@ -39,7 +38,7 @@ export const withImageReports = async <Result>(
   }
   const warnOfFailure = (error: unknown): void => {
     const problem = `the node will not remove an image that it could not be told of: ${describeError(error)}`
-    if (!signal.aborted) warn(err, printable(problem))
+    if (!signal.aborted) warn(err, problem)
   }
 
   /** `change` adds the ids of the unnamed images that it leaves to its argument. */

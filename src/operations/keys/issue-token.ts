@@ -6,7 +6,7 @@ import { openSerf, readBootFile } from '../../connect/open-serf.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { readFileIfExists } from '../../lib/files.ts'
 import { joinHostPort } from '../../lib/net.ts'
-import { warn } from '../../lib/terminal/screen.ts'
+import { warnInLines } from '../../lib/terminal/screen.ts'
 import { pollUntil } from '../../lib/time.ts'
 import { parseStatus } from '../../views/node-status.ts'
 import type { OperationContext } from '../context.ts'
@@ -36,7 +36,7 @@ export const issueToken = async (context: OperationContext): Promise<string> => 
       ],
     })
   }
-  if (result.problem !== undefined) warn(context.err, result.problem)
+  if (result.problem !== undefined) warnInLines(context.err, result.problem)
   return result.text
 }
 

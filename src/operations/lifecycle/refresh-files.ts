@@ -4,7 +4,6 @@
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { describeError } from '../../lib/errors.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { toFilesToWrite, updateContainerFiles } from '../../runtime/files/container-files.ts'
 import { LABEL } from '../../runtime/labels.ts'
@@ -29,7 +28,7 @@ export const refreshServiceFiles = async (
   const own = targets.filter((target) => target.view && target.project === project.name)
   for (const service of new Set(own.map((target) => target.service))) {
     const keepFiles = (error: unknown): undefined => {
-      warn(err, printable(`${service} keeps its configs and secrets: ${describeError(error)}`))
+      warn(err, `${service} keeps its configs and secrets: ${describeError(error)}`)
     }
     const onDisk = await readFilesFromDisk(project, service).catch(keepFiles)
     if (!onDisk?.length) continue
@@ -63,13 +62,8 @@ const storeFiles = async (
   for (const path of contents.keys()) {
     const file = files.find((each) => each.path === path)
     if (!file)
-      warn(
-        err,
-        printable(
-          `${service} does not have ${path} yet; add it with: ${commandPrefix(context)} up`,
-        ),
-      )
-    else if (file.is_changed) err.line(printable(`${service}: ${path} has changed`))
+      warn(err, `${service} does not have ${path} yet; add it with: ${commandPrefix(context)} up`)
+    else if (file.is_changed) err.line(`${service}: ${path} has changed`)
   }
   return {
     version,

@@ -4,7 +4,6 @@ import type { HostEngine } from '../../connect/engine/cluster-engines.ts'
 import { connectEnginesFromAnyMember } from '../../connect/nodes/gateway.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { parseRouteUrl, toWildcard } from '../../spec/ingress/route-url.ts'
 import { INGRESS_PROJECT } from '../../spec/ingress/system-project.ts'
@@ -99,7 +98,7 @@ export const readAccessLog = async (
   ): LogSink<ProjectContainer> => ({
     announce: () => {},
     unreadable: ({ host }) =>
-      warn(context.err, printable(`the logging driver of ${host} keeps nothing that can be read`)),
+      warn(context.err, `the logging driver of ${host} keeps nothing that can be read`),
     print: ({ source: { containerId, host }, time, text }) => {
       positions.set(containerId, time)
       const line = time > (after.get(containerId) ?? '') && parseAccessLine(text)
@@ -138,10 +137,7 @@ export const readAccessLog = async (
   let followed = engines.length
   const leaveOut = ({ host }: HostEngine, error: unknown): void => {
     if (--followed === 0) throw error
-    warn(
-      context.err,
-      printable(`${host} is left out until you repeat this command: ${describeError(error)}`),
-    )
+    warn(context.err, `${host} is left out until you repeat this command: ${describeError(error)}`)
   }
   if (follow)
     await Promise.all(

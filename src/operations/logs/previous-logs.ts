@@ -10,7 +10,6 @@ import { assertNoOutage, findHostNode } from '../../connect/nodes/find-host.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { describeError } from '../../lib/errors.ts'
 import { toServiceKey } from '../../lib/replica-key.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import {
   type PreviousLog,
@@ -95,7 +94,7 @@ export const openPreviousLogs = (
     engines.map((engine) => toLogHost(engine, signal)),
     (message) => {
       signal.throwIfAborted()
-      warn(err, printable(message))
+      warn(err, message)
     },
   )
 

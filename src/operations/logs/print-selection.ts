@@ -1,5 +1,4 @@
 import { createMemberClient } from '../../connect/api/agent-client.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { displayName } from '../../views/text/machines.ts'
 import type { OperationContext } from '../context.ts'
@@ -34,7 +33,7 @@ export const printSelection: SelectionPrinter = async (...request) => {
 }
 
 export const warnOfLogGaps = (log: HostedLog, { err }: Pick<OperationContext, 'err'>): void => {
-  for (const gap of listLogGaps(log)) warn(err, printable(`${namePreviousLog(log)}: ${gap}`))
+  for (const gap of listLogGaps(log)) warn(err, `${namePreviousLog(log)}: ${gap}`)
 }
 
 const printFromEngines: SelectionPrinter = async (

@@ -6,7 +6,6 @@ import { findGateway, findMembers } from '../../connect/nodes/gateway.ts'
 import { isLocalNode } from '../../connect/nodes/local-node.ts'
 import { findNodes, isOnEngine } from '../../connect/nodes/nodes.ts'
 import { describeError } from '../../lib/errors.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import type { OperationContext } from '../context.ts'
 import { type HostedLog, openPreviousLogs } from './previous-logs.ts'
@@ -71,7 +70,7 @@ const readOwnPrevious = async (
     return await openPreviousLogs([{ docker: node.docker, host }], context).query(range)
   } catch (error) {
     context.signal.throwIfAborted()
-    warn(context.err, printable(`replaced containers are left out: ${describeError(error)}`))
+    warn(context.err, `replaced containers are left out: ${describeError(error)}`)
     return []
   }
 }

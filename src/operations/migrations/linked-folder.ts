@@ -6,7 +6,6 @@ import { createHostClient } from '../../connect/api/host-client.ts'
 import { assertNoOutage, findHostNode } from '../../connect/nodes/find-host.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { projectOfKey } from '../../lib/replica-key.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { COMPOSE_PROJECT_LABEL } from '../../runtime/networks/desired-networks.ts'
 import { findLeftoverVolumes } from '../../runtime/volumes/leftover-volumes.ts'
@@ -34,7 +33,7 @@ export const staysWithTarget = async (
         )
   if (stays) {
     const message = `project ${target.name} exists with the name and paths of ${target.source.directory}, and keeps them; Compose would use those of the symlink`
-    warn(context.err, printable(message))
+    warn(context.err, message)
   }
   return stays
 }

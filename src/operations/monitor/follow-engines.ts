@@ -3,7 +3,6 @@
 import { type HostEngine, toHostEngines } from '../../connect/engine/cluster-engines.ts'
 import { findHost } from '../../connect/nodes/find-host.ts'
 import { describeError } from '../../lib/errors.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { pause } from '../../lib/time.ts'
 import { isFinalState } from '../../spec/task/status.ts'
@@ -77,8 +76,7 @@ export const followEngines = async (
         connection.signal.throwIfAborted()
       } catch (error) {
         const reason = `the ${subject} of ${engine.host || 'this host'} pause: ${describeError(error)}`
-        if (!hasWarned && !signal.aborted && !vacated.includes(key))
-          warn(context.err, printable(reason))
+        if (!hasWarned && !signal.aborted && !vacated.includes(key)) warn(context.err, reason)
         hasWarned = true
         onOpen()
       }

@@ -3,7 +3,6 @@
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { toHostEngines } from '../../connect/engine/cluster-engines.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { pollUntil } from '../../lib/time.ts'
@@ -63,7 +62,7 @@ export const awaitCopies = async (
   const pending = listExpectedCopies(services, specs, cluster)
   const advance = async (): Promise<boolean> => {
     while (pending[0] && (await isSafe(pending[0]))) pending.shift()
-    if (pending[0]) progress.update(printable(`waiting until a second host has ${pending[0].path}`))
+    if (pending[0]) progress.update(`waiting until a second host has ${pending[0].path}`)
     return pending.length === 0
   }
   await pollUntil(advance, { ...WAIT, signal })
@@ -72,8 +71,6 @@ export const awaitCopies = async (
   if (pending[0])
     warn(
       err,
-      printable(
-        `no second host has ${pending[0].path} yet, so its services cannot fail over; see: ${commandPrefix(context)} ps`,
-      ),
+      `no second host has ${pending[0].path} yet, so its services cannot fail over; see: ${commandPrefix(context)} ps`,
     )
 }

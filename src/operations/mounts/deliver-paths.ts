@@ -8,7 +8,6 @@ import type { HostEngine } from '../../connect/engine/cluster-engines.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
 import { stableHash } from '../../lib/hash.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { closeManagedRoot } from '../../runtime/migrations/close-managed-root.ts'
 import { MANAGED_ROOT, MANAGED_ROOT_MOUNTS } from '../../runtime/mounts/managed-root.ts'
@@ -41,7 +40,7 @@ export const deliverPaths = async (
   for (const step of steps) await applyFolderStep(step, facts, deps)
   progress.done()
   const changed = delivered.filter((plan) => !plans.includes(plan))
-  for (const text of describePathWarnings(project, changed)) warn(context.err, printable(text))
+  for (const text of describePathWarnings(project, changed)) warn(context.err, text)
   return delivered
 }
 
@@ -90,7 +89,7 @@ const reportBytes =
     const [sent, all] = [Math.floor(bytes / 1e6), Math.ceil((total ?? 0) / 1e6)]
     const amount =
       total === undefined ? `${sent - (sent % 100)} MB` : `${Math.min(sent, all)} of ${all} MB`
-    progress.update(printable(all < 10 && sent < 100 ? step : `${step} (${amount})`))
+    progress.update(all < 10 && sent < 100 ? step : `${step} (${amount})`)
   }
 
 /** One host is enough: the others fetch it from there. */
@@ -162,8 +161,6 @@ const applyFolderStep = async (
   deps.progress.done()
   if (fillFrom && !err.hidesProgress)
     err.line(
-      printable(
-        `filled ${note.source} on ${host} from ${note.path}; it is data, and is not sent again; if it is only read, mount it with :ro`,
-      ),
+      `filled ${note.source} on ${host} from ${note.path}; it is data, and is not sent again; if it is only read, mount it with :ro`,
     )
 }

@@ -2,7 +2,6 @@
 import { type HostEngine, readEachEngine } from '../../connect/engine/cluster-engines.ts'
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import { describeError } from '../../lib/errors.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { COMPOSE_PROJECT_LABEL } from '../../runtime/networks/desired-networks.ts'
@@ -121,7 +120,7 @@ export const scanHost = async (
   return probeHost(docker, requests, deps, pids).catch((error: unknown) => {
     context.signal.throwIfAborted()
     const message = `cannot compare the mounted paths on ${host}: ${describeError(error)}`
-    warn(context.err, printable(message))
+    warn(context.err, message)
     return undefined
   })
 }

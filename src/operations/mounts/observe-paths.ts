@@ -4,7 +4,6 @@ import { posix } from 'node:path'
 import type { HostEngine } from '../../connect/engine/cluster-engines.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { hasPath } from '../../runtime/mounts/existing-paths.ts'
 import { MANAGED_ROOT } from '../../runtime/mounts/managed-root.ts'
@@ -140,7 +139,7 @@ const probeHosts = async (
       const message = `cannot look at the mounted paths on ${host}: ${describeError(error)}`
       if (isLocal) throw new CommandError('failed', message)
       deps.progress.done()
-      warn(deps.context.err, printable(message))
+      warn(deps.context.err, message)
       return []
     }
   }

@@ -4,7 +4,6 @@ import type { Docker } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { createContainerWithFiles, toFilesToWrite } from '../../runtime/files/container-files.ts'
 import { runExecHooks } from '../../runtime/hooks/exec-hooks.ts'
@@ -84,7 +83,7 @@ export const runInForeground = async (
   })
   // As in Compose, the command's exit code counts: a short one may end before its hooks can run.
   const hooks = runPostStart(docker, id, oneOff, signal).catch((error: unknown) => {
-    if (!signal.aborted) warn(err, printable(describeError(error)))
+    if (!signal.aborted) warn(err, describeError(error))
   })
   try {
     const [code] = await Promise.all([exitCode(), passStreams(), hooks])

@@ -6,7 +6,6 @@ import type { HostClient } from '../../connect/api/host-client.ts'
 import { resolveEngineAddress } from '../../connect/engine/connect.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { CommandError } from '../../lib/command-error.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
@@ -75,7 +74,7 @@ export const runOneOff = async (
   const identity = { project: project.name, service, slug, name }
   const oneOff: OneOff = { ...identity, spec, tty, interactive, autoRemove, useAliases }
   const target = await chooseTargetHost(host, oneOff, overridden.usesLocalPath)
-  if (!target.isLocal && !err.hidesProgress) err.line(printable(`running on ${target.name}`))
+  if (!target.isLocal && !err.hidesProgress) err.line(`running on ${target.name}`)
   const placed = { ...oneOff, spec: withPathsOfHost(spec, target.id) }
   return runOnHost(target, placed, { host, detach: options.detach ?? false }, context)
 }

@@ -1,4 +1,5 @@
 import { CommandError } from '../../lib/command-error.ts'
+import { mute } from '../../lib/terminal/screen.ts'
 import { findNameSetting } from '../../spec/compose/load/load-sources.ts'
 import {
   type LoadedProject,
@@ -53,7 +54,7 @@ export const chooseFolder = async (
 ): Promise<string> => {
   const folder = await findShellFolder(context)
   if (folder === context.cwd) return folder
-  const err = { ...context.err, line: () => {} }
+  const err = mute(context.err)
   const [link, target] = await Promise.all(
     [folder, context.cwd].map((cwd) =>
       // The problems of the chosen one are reported when it is read again.

@@ -1,5 +1,4 @@
 import type { ProjectProgress } from '../../connect/api/routes.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import type { OperationContext } from '../context.ts'
@@ -38,7 +37,7 @@ export const followProject = async (
 
 /** After Ctrl-C, says what goes on without the command. */
 export const reportInterrupt = (text: string | undefined, { signal, err }: FollowContext): void => {
-  if (signal.aborted && text) err.line(printable(`stopped waiting; ${text}`))
+  if (signal.aborted && text) err.line(`stopped waiting; ${text}`)
 }
 
 /**

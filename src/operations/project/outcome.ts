@@ -6,7 +6,6 @@ import { CommandError } from '../../lib/command-error.ts'
 import { joinHostPort } from '../../lib/net.ts'
 import { serviceKeyOf } from '../../lib/replica-key.ts'
 import { formatReason } from '../../lib/steps.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { type Screen, warn } from '../../lib/terminal/screen.ts'
 import { codeOf, hasCode, mayHaveLog, type ReasonCode } from '../../spec/task/reason-code.ts'
 import type { HostView } from '../../views/placement-view.ts'
@@ -138,10 +137,9 @@ export const warnOfDependencies = (
   prefix: string,
 ): void => {
   for (const { name, skips = [], unchecked = [] } of services) {
-    for (const other of unchecked)
-      warn(err, printable(describeUncheckedDependency(name, other, all)))
+    for (const other of unchecked) warn(err, describeUncheckedDependency(name, other, all))
     for (const skip of skips) {
-      warn(err, printable(`${name} does not wait for a dependency: ${formatReason(skip, prefix)}`))
+      warn(err, `${name} does not wait for a dependency: ${formatReason(skip, prefix)}`)
     }
   }
 }
@@ -150,7 +148,7 @@ export const warnOfDependencies = (
 export const warnOfAbsentHosts = (hosts: readonly HostView[], err: Screen): void => {
   for (const host of hosts.filter((each) => !isHostReachable(each) && !each.left)) {
     const consequence = 'it may go on running an earlier release until it is back'
-    warn(err, printable(`${host.name} ${describeUnreachable(host)}; ${consequence}`))
+    warn(err, `${host.name} ${describeUnreachable(host)}; ${consequence}`)
   }
 }
 
@@ -160,7 +158,7 @@ export const warnOfMisplacement = (
 ): void => {
   const hint = 'see docs/data/moving.md'
   for (const { name, misplaced = [] } of services) {
-    for (const reason of misplaced) warn(err, printable(`${name} ${reason}; ${hint}`))
+    for (const reason of misplaced) warn(err, `${name} ${reason}; ${hint}`)
   }
 }
 
@@ -174,7 +172,7 @@ export const warnOfCrashLoops = (
     const looping = state === 'ready' && replicas.find(({ crash_loop }) => crash_loop)
     if (!looping) continue
     const reason = formatChildReason(looping, Date.now())
-    warn(err, printable(`${name} is in a crash loop: ${reason}; see: ${prefix} logs ${name}`))
+    warn(err, `${name} is in a crash loop: ${reason}; see: ${prefix} logs ${name}`)
   }
 }
 

@@ -2,7 +2,7 @@ import { stat } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { decodeFile } from '../../lib/strings.ts'
 import type { Stdin } from '../../lib/terminal/screen.ts'
-import { warn } from '../../lib/terminal/screen.ts'
+import { warnInLines } from '../../lib/terminal/screen.ts'
 import { recipeOf } from '../../spec/compose/load/load-context.ts'
 import type { SourceOptions } from '../../spec/compose/load/load-sources.ts'
 import { STDIN_FILE } from '../../spec/compose/load/locate-project.ts'
@@ -36,7 +36,7 @@ export const withProjectFiles = async <Result>(
     diagnostics.throwIfAny()
     return result
   } finally {
-    for (const warning of diagnostics.warnings()) warn(err, warning)
+    for (const warning of diagnostics.warnings()) warnInLines(err, warning)
   }
 }
 

@@ -1,5 +1,4 @@
 import { spawn } from 'node:child_process'
-import { printable } from '../../lib/terminal/printable.ts'
 import {
   type EnvCommand,
   envCommandError,
@@ -25,7 +24,7 @@ export const runEnvCommand = async (
   const { err, env } = context
   // Its arguments may have a token in them.
   const notice = `running ${command.words[0]}, the env_command of ${command.at.file}`
-  if (!err.hidesProgress) err.line(printable(notice))
+  if (!err.hidesProgress) err.line(notice)
   const output = await captureOutput(command, context, timeoutMs)
   const variables = parseCommandOutput(output, command, env as Variables)
   const lines = Object.values(variables).flatMap((value) => value.split('\n'))

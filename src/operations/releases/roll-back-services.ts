@@ -3,7 +3,6 @@ import type { ProjectProgress } from '../../connect/api/routes.ts'
 import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { serviceKeyOf } from '../../lib/replica-key.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import type { ServiceView } from '../../views/service-view.ts'
@@ -39,9 +38,7 @@ export async function* rollBackServices(
     awaitRollback(states, name, new Map([[name, version]]), { host, context })
   for (const { project, name, image, version } of begun) {
     context.err.line(
-      printable(
-        `continuing the earlier rollback of ${name} to ${image}; for another release: --to`,
-      ),
+      `continuing the earlier rollback of ${name} to ${image}; for another release: --to`,
     )
     // This changes nothing, whereas even an empty `up` would accept the project's restored volumes.
     yield* await awaitOne(startScaling(host, project, {}), name, version)
@@ -50,9 +47,8 @@ export async function* rollBackServices(
     if (target) {
       const { image, version, release } = target
       const where = formatRelease({ version, release_name: release?.name })
-      context.err.line(printable(`rolling back ${service.name} to ${image}, ${where}`))
-      for (const warning of release ? listUnrestoredFiles(release) : [])
-        warn(context.err, printable(warning))
+      context.err.line(`rolling back ${service.name} to ${image}, ${where}`)
+      for (const warning of release ? listUnrestoredFiles(release) : []) warn(context.err, warning)
     }
     yield* await awaitOne(start(), service.name, target?.version ?? '')
   }
@@ -98,7 +94,7 @@ const confirmOldSecrets = async (
   const warnings = plans.flatMap(({ service, target }) =>
     listOldSecrets(service.name, target?.oldSecrets),
   )
-  for (const warning of warnings) warn(context.err, printable(warning))
+  for (const warning of warnings) warn(context.err, warning)
   if (warnings.length === 0 || yes || (await confirm('Roll back?', context)) !== false) return
   throw new CommandError('failed', 'nothing was rolled back', {
     hint: [

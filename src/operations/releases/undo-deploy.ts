@@ -2,7 +2,6 @@ import type { HostClient } from '../../connect/api/host-client.ts'
 import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { formatStep } from '../../lib/steps.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import { formatAge } from '../../spec/units.ts'
@@ -91,11 +90,10 @@ const printPlan = ({ deploy, returns, back, kept }: UndoPlan, context: Operation
       : []),
     'data and the protection of volumes stay as they are',
   ]
-  for (const line of lines) err.line(printable(line))
+  for (const line of lines) err.line(line)
   for (const { release } of returns) {
     const secrets = listOldSecrets(release.service, release.restore?.old_secrets)
-    for (const warning of [...secrets, ...listUnrestoredFiles(release)])
-      warn(err, printable(warning))
+    for (const warning of [...secrets, ...listUnrestoredFiles(release)]) warn(err, warning)
   }
 }
 

@@ -6,7 +6,6 @@ import type { ContainerSummary } from '../../drivers/docker/client.ts'
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { waitUntilUp } from '../run-node/wait-until-up.ts'
 import { watchChildren } from '../run-node/watch-children.ts'
@@ -82,7 +81,7 @@ const resume = async (
   } catch (error) {
     // A failure of the engine, or Ctrl-C, says nothing about the successor.
     if (!(error instanceof CommandError)) throw error
-    warn(session.err, `restoring the old node: ${printable(describeError(error))}`)
+    warn(session.err, `restoring the old node: ${describeError(error)}`)
     return false
   }
 }

@@ -1,6 +1,5 @@
 import { findNodes } from '../../connect/nodes/nodes.ts'
 import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import type { Settings } from '../../spec/types.ts'
 import { formatDockerRun, type NodeRunSpec } from '../run-node/docker-run-line.ts'
@@ -38,11 +37,11 @@ export const runSuccessor = async (
   const start = async (): Promise<string> => {
     const { id, node: started } = await startNode(docker, spec, settings, old?.Id)
     // Users write the options of their own nodes, but not those of a host's.
-    if (!settings.host) err.line(formatDockerRun(started))
+    if (!settings.host) err.print(formatDockerRun(started))
     if (!old) return id
     const replaced = { old, wasDrained: status?.phase === 'drained' }
     for (const warning of await replacementWarnings(docker, replaced, started, settings))
-      warn(err, printable(warning))
+      warn(err, warning)
     return id
   }
   const requiresChildren = wait || (old?.State.Running === true && areChildrenUp(status))

@@ -2,7 +2,6 @@ import { createHostClient } from '../../connect/api/host-client.ts'
 import { runsServices } from '../../connect/nodes/find-host.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { deadlineSignal, pollUntil } from '../../lib/time.ts'
 import { removeNode } from '../../runtime/children/remove-node.ts'
@@ -48,7 +47,7 @@ export const takeOver = async (
 export const removeBackups = async (ids: readonly string[], { docker, err }: NodeSession) => {
   for (const id of ids) {
     await removeNode(docker, id, { volumes: false }).catch((error: unknown) =>
-      warn(err, `the old node could not be removed: ${printable(describeError(error))}`),
+      warn(err, `the old node could not be removed: ${describeError(error)}`),
     )
   }
 }

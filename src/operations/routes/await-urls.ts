@@ -3,7 +3,6 @@
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../lib/command-error.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { pause } from '../../lib/time.ts'
@@ -61,8 +60,7 @@ export const awaitUrls = async (
   const failed = last.proxies.filter(hasFailed)
   if (failed.length > 0) throw toProxyError(project, failed)
   assertNotTaken(last.urls)
-  for (const warning of listUrlWarnings(last, commandPrefix(context)))
-    warn(context.err, printable(warning))
+  for (const warning of listUrlWarnings(last, commandPrefix(context))) warn(context.err, warning)
   return last.urls
 }
 
@@ -86,7 +84,7 @@ const poll = async (
       )
       const awaited = check({ ...ingress, urls }, performance.now() - start)
       if (!awaited) return { ...ingress, urls }
-      if (awaited !== shown) progress.update(printable(`waiting for ${awaited}`))
+      if (awaited !== shown) progress.update(`waiting for ${awaited}`)
       shown = awaited
     }
   } finally {

@@ -9,7 +9,6 @@ import { toHostEngines } from '../../connect/engine/cluster-engines.ts'
 import { forEachConcurrently } from '../../lib/async.ts'
 import { describeError } from '../../lib/errors.ts'
 import { formatAdvice } from '../../lib/steps.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { deadlineSignal, pollUntil } from '../../lib/time.ts'
@@ -58,12 +57,12 @@ export const checkUrls = async (
   clearTimeout(notice)
   progress.done()
   context.signal.throwIfAborted()
-  if (failure) warn(context.err, printable(`could not try every URL: ${describeError(failure)}`))
+  if (failure) warn(context.err, `could not try every URL: ${describeError(failure)}`)
   return urls.map((url) => {
     const fault = faults.get(url)
     if (!fault) return url
     const text = `${url.url} ${fault.isBroken ? 'does' : 'may'} not work: ${fault.cause}`
-    warn(context.err, printable(formatAdvice({ text, steps: fault.steps }, commandPrefix(context))))
+    warn(context.err, formatAdvice({ text, steps: fault.steps }, commandPrefix(context)))
     return fault.isBroken ? { ...url, problem: fault.cause } : url
   })
 }

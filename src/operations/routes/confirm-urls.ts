@@ -32,5 +32,5 @@ export const listUrlLines = (urls: readonly CheckedUrl[]): string[] =>
 
 /** For Compose's commands, which keep standard output for logs. */
 export const printUrls = (urls: readonly CheckedUrl[], { err }: OperationContext): void => {
-  if (!err.hidesProgress) for (const line of listUrlLines(urls)) err.line(line)
+  if (!err.hidesProgress) for (const line of listUrlLines(urls)) err.print(line)
 }

@@ -4,7 +4,7 @@ import { logLines } from '../../drivers/docker/log-lines.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import type { NextStep } from '../../lib/steps.ts'
 import { printable } from '../../lib/terminal/printable.ts'
-import { type Screen, warn } from '../../lib/terminal/screen.ts'
+import { type Screen, warnInLines } from '../../lib/terminal/screen.ts'
 import type { ReportedChild } from '../../views/node-status.ts'
 import { formatChildReason } from '../../views/text/task-reason.ts'
 import type { OperationContext } from '../context.ts'
@@ -83,7 +83,7 @@ export const explainChildren = async (
       err.line(`not up yet: ${describeChildProblem(child)}`)
       continue
     }
-    warn(err, describeChildProblem(child))
+    warnInLines(err, describeChildProblem(child))
     const render = createProgramLineFormatter(err.colours)
     await printLogTail(docker, child.container, { err, lines: CHILD_LOG_LINES, render }).catch(
       (error) => {
@@ -100,5 +100,5 @@ const printLogTail = async (
   { err, lines, render }: { err: Screen; lines: number; render: (text: string) => string },
 ): Promise<void> => {
   const chunks = docker.logs(id, { tail: lines, timestamps: true })
-  for await (const { text } of logLines(chunks)) err.line(`  ${render(text)}`)
+  for await (const { text } of logLines(chunks)) err.print(`  ${render(text)}`)
 }

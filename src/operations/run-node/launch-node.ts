@@ -4,7 +4,6 @@ import { listNodes } from '../../connect/nodes/nodes.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
 import { CommandError } from '../../lib/command-error.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import type { Settings } from '../../spec/types.ts'
@@ -63,7 +62,7 @@ const prepareNode = async (
   const image = await requireImage(docker, requested.image, progress, signal)
   const { settings, warnings } = await checkNode(docker, requested, image.Config.Env)
   for (const warning of warnings) {
-    warn(err, printable(warning))
+    warn(err, warning)
   }
   const portable = await withoutLocalPaths(requested, options.volume ?? [], address)
   const { socketMount, ...security } = await findEngineAccess(
@@ -102,7 +101,7 @@ const startNew = async (
   const { docker, err, progress } = session
   const { id, node } = await startNode(docker, spec, settings)
   const name = (await docker.inspectContainer(id)).Name.slice(1)
-  err.line(formatDockerRun({ ...node, name }))
+  err.print(formatDockerRun({ ...node, name }))
   for (const file of node.files ?? []) err.line(`with ${yaml} copied to /${file.name}`)
 
   const deadline = performance.now() + session.timeoutMs

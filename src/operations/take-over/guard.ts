@@ -4,6 +4,7 @@ import { findHost } from '../../connect/nodes/find-host.ts'
 import { primaryContainerName } from '../../connect/nodes/nodes.ts'
 import type { ContainerSummary } from '../../drivers/docker/client.ts'
 import type { CommandError } from '../../lib/command-error.ts'
+import { mute } from '../../lib/terminal/screen.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { COMPOSE_PROJECT_LABEL } from '../../runtime/networks/desired-networks.ts'
 import { isAttached } from '../../runtime/networks/plan-networks.ts'
@@ -83,7 +84,7 @@ const findCurrentProject = async (
   context: OperationContext,
 ): Promise<CurrentProject | undefined> => {
   const { resolveProject } = await import('../project/find-project.ts')
-  const silent = { ...context, err: { ...context.err, line: () => {} } }
+  const silent = { ...context, err: mute(context.err) }
   return resolveProject(options, silent, '').then(
     ({ name, project }) => ({ name, services: project && Object.keys(project.services) }),
     // A command that needs the file reports what is wrong with it.

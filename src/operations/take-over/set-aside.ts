@@ -3,7 +3,6 @@
 import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import { describeError } from '../../lib/errors.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { deadlineSignal, pollUntil } from '../../lib/time.ts'
@@ -55,7 +54,7 @@ const stop = async (entry: JournalEntry, deps: SetAsideDeps): Promise<void> => {
   const observed = { ...toObservedContainer(resumed), labels: toHookLabel(specs[service]?.hooks) }
   await runPreStop(docker, observed, { signal }).catch((error: unknown) => {
     signal.throwIfAborted()
-    warn(err, printable(`${name}: ${describeError(error)}`))
+    warn(err, `${name}: ${describeError(error)}`)
   })
   const timeoutS = specs[service]?.replace_timeout ?? observed.stopTimeoutS ?? DEFAULT_GRACE_S
   await docker.stopContainer(id, { timeoutS })

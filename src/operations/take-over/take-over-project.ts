@@ -6,7 +6,6 @@ import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
 import { replicaKey } from '../../lib/replica-key.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { ignoreNotFound } from '../../runtime/remove-container.ts'
@@ -108,7 +107,7 @@ const giveBack = async (
     await undoTakeOver(project, journal, specs, context)
     err.line(`Docker Compose has ${project} as before`)
   } catch (error) {
-    warn(err, printable(`could not give ${project} back: ${describeError(error)}`))
+    warn(err, `could not give ${project} back: ${describeError(error)}`)
     warn(
       err,
       `${project} may be down, but all volumes are kept; to go on: ${commandPrefix(context)} up --take-over`,
@@ -125,7 +124,7 @@ const finish = async (
   for (const { id } of journal.containers)
     await ignoreNotFound(docker.removeContainer(id, { force: true }))
   for (const line of await describeUnusedVolumes(docker, journal, specs, commandPrefix(context)))
-    warn(err, printable(line))
+    warn(err, line)
   await removeJournal(docker, project)
   if (!err.hidesProgress) err.line(`took over ${project} from Docker Compose`)
 }

@@ -5,7 +5,6 @@ import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { toHostEngines } from '../../connect/engine/cluster-engines.ts'
 import { localRegistryLogins } from '../../connect/engine/connect.ts'
 import type { CommandError } from '../../lib/command-error.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import type { GitState } from '../../scheduler/releases/release.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
@@ -221,7 +220,7 @@ const reportProtection = async (
   const volumes = Object.values(specs).flatMap(({ placement }) => placement.volumes)
   progress.done()
   for (const line of describeProtectionChanges(volumes, previous, protections))
-    context.err.line(printable(line))
+    context.err.line(line)
 }
 
 /** If `deploy` fails or is interrupted, this rejects once Docker Compose has the project back. */

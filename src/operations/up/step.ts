@@ -1,6 +1,3 @@
-// `up` is a list of steps. Its dry run and its confirmation print what they describe, and its summary
-// what they return. A planner has made all decisions, so a step reads no option.
-import { printable } from '../../lib/terminal/printable.ts'
 import type { ResourceChange } from '../../lib/terminal/resource-change.ts'
 import type { OperationContext } from '../context.ts'
 
@@ -40,7 +37,7 @@ export const runSteps = async <State>(
   for (let step = steps[0]; step && step.name !== until; step = steps[0]) {
     steps.shift()
     const lines = (await step.run(state, context)) ?? []
-    if (!context.err.hidesProgress) for (const line of lines) context.err.line(printable(line))
+    if (!context.err.hidesProgress) for (const line of lines) context.err.line(line)
   }
 }
 

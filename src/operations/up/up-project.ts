@@ -1,7 +1,6 @@
 // `up`, which `create`, `compose scale` and the dependencies of `run` use too. It goes three rounds of
 // observing, judging and planning steps, because each needs what the steps of the last have done.
 
-import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { ServiceView } from '../../views/service-view.ts'
@@ -106,8 +105,8 @@ export const agreeOnPlan = async (
 
   // A dry run prints the changes itself, as its output.
   if (!options.dryRun && !err.hidesProgress) {
-    for (const change of mergeChanges(changes)) err.line(printable(`will ${formatChange(change)}`))
-    if (options.oneOff === undefined) for (const line of describeUnchanged(report)) err.line(line)
+    for (const change of mergeChanges(changes)) err.line(`will ${formatChange(change)}`)
+    if (options.oneOff === undefined) for (const line of describeUnchanged(report)) err.print(line)
   }
   return { up, report, changes, steps, state }
 }

@@ -9,7 +9,6 @@ import { removeHelper, startHelper } from '../../drivers/docker/helpers/lifecycl
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import { logLines } from '../../drivers/docker/log-lines.ts'
 import { CommandError } from '../../lib/command-error.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { deadlineSignal, pollUntil } from '../../lib/time.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { findHostPath } from '../../runtime/volumes/shareable-mounts.ts'
@@ -49,14 +48,14 @@ export const runUpgrader = async (
       // The host cannot be reached while it has no node.
       .catch(() => undefined)
   const outcome = await pollUntil(read, { ...FOLLOW, signal })
-  if (signal.aborted) err.line(printable(`${host.name} finishes or undoes its upgrade by itself`))
+  if (signal.aborted) err.line(`${host.name} finishes or undoes its upgrade by itself`)
   signal.throwIfAborted()
   if (!outcome) {
     throw new CommandError('failed', `${host.name} has not reported the end of its upgrade`, {
       hint: `see why on ${host.name} with: docker logs ${UPGRADER_NAME}`,
     })
   }
-  for (const line of outcome.lines) err.line(printable(`${host.name}: ${line}`))
+  for (const line of outcome.lines) err.line(`${host.name}: ${line}`)
   await removeHelper(engineOf(gateway, host), id)
   if (!outcome.isDone) {
     throw new CommandError('failed', `the upgrade of ${host.name} has failed`, {

@@ -56,9 +56,7 @@ const build = async (
       },
     )
   }
-  context.err.line(
-    printable(`building the image for ${arch} on ${name}; this takes a minute or two`),
-  )
+  context.err.line(`building the image for ${arch} on ${name}; this takes a minute or two`)
   // The build cache may have older packages than a host.
   await buildSerfnodeImage(docker, root, context, { name: STAGED_IMAGE, renewsPackages: true })
 }

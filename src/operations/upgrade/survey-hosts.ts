@@ -5,7 +5,6 @@ import { listNodes } from '../../connect/nodes/nodes.ts'
 import { isOldNode, refuseOldHosts } from '../../connect/nodes/refuse-old-hosts.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { deadlineSignal, pollUntil } from '../../lib/time.ts'
 import { remainingUpgradeMs, UPGRADE_GRACE_MS } from '../../spec/versions/upgrade-grace.ts'
@@ -106,7 +105,7 @@ const awaitUpgrade = async (
   const progress = createProgress(err)
   const isFree = async (): Promise<boolean> => {
     const name = await findBusyHost()
-    if (name) progress.update(printable(`waiting for the upgrade that is under way on ${name}`))
+    if (name) progress.update(`waiting for the upgrade that is under way on ${name}`)
     return !name
   }
   if (await pollUntil(isFree, { ...WAIT, signal }).finally(progress.done)) return

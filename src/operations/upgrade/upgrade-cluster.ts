@@ -2,7 +2,6 @@ import type { HostClient } from '../../connect/api/host-client.ts'
 import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { VERSION } from '../../lib/version.ts'
 import { isBelowFloor } from '../../spec/versions/version-floor.ts'
 import type { HostView } from '../../views/placement-view.ts'
@@ -59,7 +58,7 @@ export const upgradeCluster = async (
   const packagesSince = Date.now() - (routers ? CURRENT_PACKAGES_MS : MAX_PACKAGE_AGE_MS)
   const target = { ...(await findOwnBuild(all)), packagesSince, renewsRouters: routers === true }
   const plans = planHosts(surveyed, names, target)
-  for (const plan of plans) out.line(printable(describePlan(plan, target)))
+  for (const plan of plans) out.line(describePlan(plan, target))
   const hosts = plans.filter((plan) => 'steps' in plan)
   if (hosts.some(({ steps }) => steps.router))
     err.line('connections through a router end once, when it is replaced')
@@ -104,15 +103,15 @@ const upgradeInTurn = async (
   try {
     for (const [index, host] of hosts.entries()) {
       if (host.installation.node.State.Running) await awaitOtherUpgrades(gateway, context)
-      err.line(printable(`upgrading ${host.name} (${index + 1} of ${hosts.length})`))
+      err.line(`upgrading ${host.name} (${index + 1} of ${hosts.length})`)
       await runUpgrader(gateway, host, context)
       const router = host.steps.router ? ', with a new router' : ''
-      out.line(printable(`${host.name} runs ${VERSION}${router}`))
+      out.line(`${host.name} runs ${VERSION}${router}`)
     }
   } catch (error) {
     // The first error matters, also if the gateway no longer answers.
     const now = signal.aborted ? [] : await listVersionedHosts(gateway).catch(() => [])
-    if (now.length > 0) err.line(printable(describeVersions(now)))
+    if (now.length > 0) err.line(describeVersions(now))
     throw error
   }
 }
@@ -120,7 +119,7 @@ const upgradeInTurn = async (
 const noteRemainingHosts = (hosts: readonly HostView[], { err }: StreamingContext): void => {
   const old = hosts.filter(({ left, version }) => !left && isBelowFloor(version))
   if (old.length > 0)
-    err.line(printable(`still to upgrade like this: ${old.map(({ name }) => name).join(', ')}`))
+    err.line(`still to upgrade like this: ${old.map(({ name }) => name).join(', ')}`)
 }
 
 const noteOlderRouters = (hosts: readonly SurveyedHost[], context: StreamingContext): void => {
@@ -131,8 +130,6 @@ const noteOlderRouters = (hosts: readonly SurveyedHost[], context: StreamingCont
   if (names.length === 0) return
   const command = `${commandPrefix(context)} upgrade --routers`
   context.err.line(
-    printable(
-      `the router keeps an older image on ${names.join(', ')}; to give it Debian's fixes, which ends its connections once: ${command}`,
-    ),
+    `the router keeps an older image on ${names.join(', ')}; to give it Debian's fixes, which ends its connections once: ${command}`,
   )
 }

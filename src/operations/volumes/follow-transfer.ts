@@ -5,7 +5,6 @@ import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { isHostReachable } from '../../connect/engine/host-engines.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { toServiceKey } from '../../lib/replica-key.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { pause } from '../../lib/time.ts'
 import type { HandoverView, MoveView } from '../../views/custody-view.ts'
@@ -45,13 +44,13 @@ export const followTransfer = async (
       if (handover && !step) {
         progress.done()
         return context.out.line(
-          printable(`${listVolumes(handover)}: ${formatHandover(handover, view, prefix)}`),
+          `${listVolumes(handover)}: ${formatHandover(handover, view, prefix)}`,
         )
       }
       if (copying) deadline = performance.now() + TIMEOUT_MS
       if (performance.now() > deadline)
         throw new CommandError('failed', `gave up: ${step}`, GOES_ON)
-      progress.update(printable(step ?? ''))
+      progress.update(step ?? '')
       await pause(POLL_MS, context.signal)
     }
   } finally {

@@ -1,7 +1,6 @@
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../lib/command-error.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { listVolumes } from '../../views/diagnosis/custody-notes.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import type { VolumeView } from '../../views/volume-view.ts'
@@ -87,8 +86,7 @@ export const moveAllData = async (
     const next = listMoves(placement, from).find(({ key }) => !tried.has(key))
     if (!next) {
       const volumes = listMovableVolumes(placement, from).map((volume) => volume.name)
-      if (volumes.length > 0)
-        context.err.line(printable(`still on ${name}: ${listVolumes({ volumes })}`))
+      if (volumes.length > 0) context.err.line(`still on ${name}: ${listVolumes({ volumes })}`)
       return isComplete && volumes.length === 0
     }
     tried.add(next.key)
@@ -97,7 +95,7 @@ export const moveAllData = async (
     } catch (error) {
       if (context.signal.aborted || !(error instanceof CommandError)) throw error
       for (const line of formatError(error, context.err, commandPrefix(context)))
-        context.err.line(line)
+        context.err.print(line)
       isComplete = false
     }
   }

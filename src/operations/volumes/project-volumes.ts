@@ -3,7 +3,6 @@
 
 import type { Docker, DockerVolume } from '../../drivers/docker/client.ts'
 import { splitServiceKey } from '../../lib/replica-key.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { recordChange } from '../../lib/terminal/resource-change.ts'
 import { originalLabels } from '../../runtime/volumes/copies/copy-volumes.ts'
 import { removeVolumeAndCopyHelpers } from '../../runtime/volumes/copies/leftover-helpers.ts'
@@ -137,15 +136,15 @@ export const removeProjectVolumes = async (
   for (const volume of volumes) {
     const isOwn = originalLabels(volume)['com.docker.compose.project'] === scope.project
     if (isOwn && parseCopyName(volume.Name)?.role === 'superseded')
-      err.line(printable(`kept volume ${volume.Name}: only volume rm deletes old data`))
+      err.line(`kept volume ${volume.Name}: only volume rm deletes old data`)
   }
   for (const { name, marker } of selectVolumes(volumes, scope)) {
     if (!(await removeVolumeAndCopyHelpers(docker, name))) {
-      err.line(printable(`kept volume ${name}: a container uses it`))
+      err.line(`kept volume ${name}: a container uses it`)
       continue
     }
     if (marker !== undefined) await removeVolumeIfFree(docker, marker)
-    err.line(printable(`deleted volume ${name}`))
+    err.line(`deleted volume ${name}`)
     recordChange(err, { kind: 'Volume', name, action: 'remove' })
   }
 }

@@ -1,5 +1,4 @@
 import { CommandError } from '../../lib/command-error.ts'
-import { printable } from '../../lib/terminal/printable.ts'
 import { isUnderWay } from '../../views/diagnosis/custody-notes.ts'
 import { replicaName } from '../../views/text/replica-labels.ts'
 import type { StreamingContext } from '../context.ts'
@@ -49,7 +48,7 @@ export const requestMove = async (
     throw new CommandError('conflict', `${service} is on no host`, {
       hint: [{ text: 'to see why', command: `serfnode explain ${service}` }],
     })
-  else if (sources.length === 0) context.err.line(printable(`${service} is on ${host} already`))
+  else if (sources.length === 0) context.err.line(`${service} is on ${host} already`)
   else
     for (const from of sources)
       await moveService(cluster, { service, from, to, allowOutage }, context)

@@ -16,7 +16,7 @@ const printed = async (refusal: DockerError, users: string[]): Promise<string> =
   }
   const lines: string[] = []
   await removeNetwork(docker, network, {
-    line: (text) => lines.push(text ?? ''),
+    print: (text) => lines.push(text ?? ''),
     paint: (_, text) => text,
   })
   return lines.join('\n')

@@ -70,7 +70,7 @@ export const backupLs = defineCommand<ProjectOptions & { json?: boolean }>({
       context,
     )
     const backups = await worker('list', { skipsUnreadable: true })
-    if (json) out.line(JSON.stringify(backups, null, 2))
+    if (json) out.print(JSON.stringify(backups, null, 2))
     else if (backups.length > 0) out.write(renderTable(COLUMNS, backups, out))
     else
       err.line(`${project.name} has no backup; take one with: ${commandPrefix(context)} backup now`)

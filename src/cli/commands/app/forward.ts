@@ -1,5 +1,4 @@
 import { CommandError } from '../../../lib/command-error.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import { untilAborted } from '../../../lib/time.ts'
 import { forwardPort, type PortPair } from '../../../operations/forward/forward-port.ts'
 import type { ProjectOptions } from '../../../operations/project/find-project.ts'
@@ -41,11 +40,9 @@ export const forward = defineCommand<ProjectOptions & { service: string; port: s
         hint: 'run this command on your own machine, or on the host',
       })
     }
-    context.out.line(await forwardPort({ ...options, ports }, context))
+    context.out.print(await forwardPort({ ...options, ports }, context))
     context.err.line(
-      printable(
-        `This address leads to port ${ports.remote} of ${options.service}. Press Ctrl-C to close it.`,
-      ),
+      `This address leads to port ${ports.remote} of ${options.service}. Press Ctrl-C to close it.`,
     )
     await untilAborted(context.signal)
     return 0

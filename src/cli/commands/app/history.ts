@@ -59,7 +59,7 @@ export const history = defineCommand<HistoryCommandOptions>({
       ...(showsDeploys ? [renderDeploys(deploys, all, out, Date.now())] : []),
     ]
     const kind = onlyDeploys ? 'recorded deploys' : 'releases'
-    if (json) out.line(JSON.stringify(onlyDeploys ? deploys : releases, null, 2))
+    if (json) out.print(JSON.stringify(onlyDeploys ? deploys : releases, null, 2))
     else if (tables.length > 0) out.write(tables.join('\n'))
     else
       err.line(

@@ -39,7 +39,7 @@ export const jobsLs = defineCommand<ProjectOptions & { job?: string; json?: bool
   run: async ({ job: name, json, ...options }, context) => {
     const { out, err } = context
     const { jobs } = await findJobs(name, options, context)
-    if (json) out.line(JSON.stringify(jobs, null, 2))
+    if (json) out.print(JSON.stringify(jobs, null, 2))
     else if (jobs.length === 0) err.line(`there are no scheduled jobs; ${SETUP_HINT}`)
     else {
       out.write(renderJobs(jobs, out, Date.now(), commandPrefix(context)))
@@ -49,8 +49,8 @@ export const jobsLs = defineCommand<ProjectOptions & { job?: string; json?: bool
       )
       if (name === undefined && runs.length > 0) out.write(`\n${renderRuns(runs, out)}`)
       for (const run of name === undefined ? [] : runs) {
-        out.line(`\n${printable(`${formatUtc(run.started)}  ${run.job} ${describeRun(run)}`)}`)
-        for (const line of run.output ?? []) out.line(`  ${printable(line)}`)
+        out.print(`\n${printable(`${formatUtc(run.started)}  ${run.job} ${describeRun(run)}`)}`)
+        for (const line of run.output ?? []) out.line(`  ${line}`)
       }
     }
     return 0
@@ -85,7 +85,7 @@ export const runJobNow = async (
   if (detach) return 0
   const progress = createProgress(context.err)
   const run = await awaitRun(host, name, planned, progress).finally(progress.done)
-  for (const line of run.output ?? []) context.out.line(printable(line))
-  context.err.line(printable(`${name}: ${describeRun({ ...run, manual: false })}`))
+  for (const line of run.output ?? []) context.out.line(line)
+  context.err.line(`${name}: ${describeRun({ ...run, manual: false })}`)
   return run.state === 'succeeded' ? 0 : run.exit_code || 1
 }

@@ -1,5 +1,4 @@
 import { requireHost } from '../../../connect/nodes/find-host.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import { createProgress } from '../../../lib/terminal/progress.ts'
 import { refreshServiceFiles } from '../../../operations/lifecycle/refresh-files.ts'
 import { assertNoProblems } from '../../../operations/lifecycle/replica-control.ts'
@@ -40,7 +39,7 @@ export const restart = defineCommand<RestartCommandOptions>({
     const targets = selectStartable(selection, affected)
     await refreshServiceFiles(selection.control, options, targets)
     const progress = createProgress(context.err)
-    progress.update(printable(`restarting ${describeTargets(targets)}`))
+    progress.update(`restarting ${describeTargets(targets)}`)
     const restarted: string[] = []
     const problems = await restartReplicas(selection.control, targets, {
       timeoutS: timeout,

@@ -54,7 +54,7 @@ export const up = defineCommand<UpCommandOptions>({
     }
     await upProject(project, request, context, async (requested, urls) => {
       if (json)
-        out.line(
+        out.print(
           JSON.stringify(
             requested.map((service) => withUrls(service, urls)),
             null,
@@ -65,7 +65,7 @@ export const up = defineCommand<UpCommandOptions>({
       else {
         const address = await resolveEngineAddress(context)
         const machine = 'host' in address ? address.host : 'localhost'
-        for (const line of listAddressLines(requested, urls, machine)) out.line(line)
+        for (const line of listAddressLines(requested, urls, machine)) out.print(line)
         if (urls.length === 0 && requested.every(({ open_at }) => open_at.length === 0))
           out.line(`${project.name} is running`)
       }

@@ -88,10 +88,10 @@ export const contextLs = defineCommand<ContextCommandOptions>({
         (error: unknown) => problems.push(error),
       )
     }
-    if (json) out.line(JSON.stringify(entries))
+    if (json) out.print(JSON.stringify(entries))
     else out.write(renderTable(COLUMNS, entries, out))
     for (const problem of problems) {
-      warn(err, printable(describeError(problem)))
+      warn(err, describeError(problem))
     }
     return 0
   },

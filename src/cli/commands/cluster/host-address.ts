@@ -1,5 +1,4 @@
 import { requireHost } from '../../../connect/nodes/find-host.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import {
   assertHostAddress,
   changeHostAddress,
@@ -47,14 +46,14 @@ export const hostAddress = defineCommand<HostAddressOptions>({
     await awaitCluster(client)
     if (name !== undefined && address !== undefined) {
       const taken = await changeHostAddress(client, { name, address, force }, context)
-      if (json) context.out.line(JSON.stringify([{ name, address: taken }], null, 2))
-      else context.err.line(printable(`${name} is at ${taken}`))
+      if (json) context.out.print(JSON.stringify([{ name, address: taken }], null, 2))
+      else context.err.line(`${name} is at ${taken}`)
       return 0
     }
     const hosts = await listAddressedHosts(client)
     const selected = name === undefined ? hosts : [findNamedHost(hosts, name)]
     const rows = await Promise.all(selected.map((host) => describeHostAddress(client, host)))
-    if (json) context.out.line(JSON.stringify(rows, null, 2))
+    if (json) context.out.print(JSON.stringify(rows, null, 2))
     else context.out.write(renderTable(COLUMNS, rows, context.out))
     return 0
   },

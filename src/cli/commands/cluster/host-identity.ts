@@ -1,6 +1,5 @@
 // The two ways out for a machine that has a copy of another host's identity.
 
-import { printable } from '../../../lib/terminal/printable.ts'
 import { replaceOriginal, resetClone } from '../../../operations/hosts/resolve-clone.ts'
 import { defineCommand } from '../../command.ts'
 
@@ -14,7 +13,7 @@ export const hostReset = defineCommand<object>({
   runsIn: 'anywhere',
   run: async (_, context) => {
     const id = await resetClone(context)
-    context.err.line(printable(`this machine is now a host of its own, with the id ${id}`))
+    context.err.line(`this machine is now a host of its own, with the id ${id}`)
     return 0
   },
 })

@@ -1,7 +1,6 @@
 import type { SshLoginOptions } from '../../../connect/engine/ssh-engine.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { shellQuote } from '../../../lib/strings.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import { describeRemoval, toRemovalJson } from '../../../operations/hosts/lost/describe-removal.ts'
 import {
   forgetHost,
@@ -68,8 +67,8 @@ export const hostRm = defineCommand<HostRmOptions>({
     const removal = await prepareRemoval({ name, promotes, replacement }, context)
     const { plan, wording } = removal
     const screen = dryRun ? context.out : context.err
-    if (json) screen.line(JSON.stringify(toRemovalJson(plan, wording), null, 2))
-    else for (const line of describeRemoval(plan, wording)) screen.line(printable(line))
+    if (json) screen.print(JSON.stringify(toRemovalJson(plan, wording), null, 2))
+    else for (const line of describeRemoval(plan, wording)) screen.line(line)
     if (promote === undefined && !promotes && plan.effects.some((effect) => 'copy' in effect))
       context.err.line('--yes alone promotes no copy; --promote --yes does')
     assertNotRefused(removal)

@@ -1,7 +1,6 @@
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { listWarnings } from '../../../lib/steps.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
 import {
   applyHostSettings,
@@ -41,9 +40,9 @@ const STATE_TEXTS: Readonly<Record<HostStatus['state'], string | undefined>> = {
 const reportHosts = (hosts: readonly HostStatus[], context: CommandContext): void => {
   const { err } = context
   for (const { name, state, problems, steps } of hosts) {
-    if (STATE_TEXTS[state]) warn(err, printable(`${name} ${STATE_TEXTS[state]}`))
+    if (STATE_TEXTS[state]) warn(err, `${name} ${STATE_TEXTS[state]}`)
     for (const problem of listWarnings({ warnings: problems, steps }, commandPrefix(context)))
-      warn(err, printable(`${name}: ${problem}`))
+      warn(err, `${name}: ${problem}`)
   }
 }
 
@@ -71,7 +70,7 @@ export const hostSet = defineCommand<{ settings: string[] }>({
       ({ state, problems }) => state === 'applied' && problems.length === 0,
     )
     if (applied.length > 0)
-      context.err.line(printable(`applied on ${applied.map(({ name }) => name).join(', ')}`))
+      context.err.line(`applied on ${applied.map(({ name }) => name).join(', ')}`)
     for (const [name, value] of Object.entries(settings)) {
       const effect = findLaterEffect(name, view, commandPrefix(context))
       if (effect)
@@ -79,7 +78,7 @@ export const hostSet = defineCommand<{ settings: string[] }>({
           `${name} is ${value ? 'stored' : 'reset'}, and takes effect with ${effect}`,
         )
       else if (name === 'floating_address' && value)
-        context.err.line(printable(`floating_address is ${describeSetting(name, view)}`))
+        context.err.line(`floating_address is ${describeSetting(name, view)}`)
     }
     return hosts.some(({ state, problems }) => state === 'pending' || problems.length > 0) ? 1 : 0
   },
@@ -120,12 +119,12 @@ export const hostSettings = defineCommand<{ json?: boolean; token?: boolean }>({
         hint: [{ text: 'publish it with', command: 'serfnode host set api_publish=7381' }],
       })
     }
-    if (token) context.out.line(printable(api_token ?? ''))
-    else if (json) context.out.line(JSON.stringify({ ...view, settings }, null, 2))
+    if (token) context.out.line(api_token ?? '')
+    else if (json) context.out.print(JSON.stringify({ ...view, settings }, null, 2))
     else {
       const width = Math.max(...SHOWN_NAMES.map(({ length }) => length))
       for (const name of SHOWN_NAMES)
-        context.out.line(printable(`${name.padEnd(width)}  ${describeSetting(name, view)}`))
+        context.out.line(`${name.padEnd(width)}  ${describeSetting(name, view)}`)
       reportHosts(selectStatuses(view, SHOWN_NAMES), context)
     }
     return 0

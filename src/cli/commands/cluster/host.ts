@@ -2,7 +2,6 @@
 
 import { requireHost } from '../../../connect/nodes/find-host.ts'
 import { CommandError } from '../../../lib/command-error.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import { type DrainOptions, drainHost } from '../../../operations/hosts/drain-host.ts'
 import { followMoves, hostPath } from '../../../operations/hosts/follow-moves.ts'
 import { listVersionedHosts } from '../../../operations/hosts/host-versions.ts'
@@ -24,7 +23,7 @@ export const hostLs = defineCommand<{ json?: boolean }>({
   run: async ({ json }, context) => {
     const host = await requireHost(context, { mayBeOld: true })
     const hosts = await listVersionedHosts(host)
-    if (json) context.out.line(JSON.stringify(hosts, null, 2))
+    if (json) context.out.print(JSON.stringify(hosts, null, 2))
     else context.out.write(renderHosts(await host.machines(hosts), context.out, VERSION_COLUMNS))
     return 0
   },
@@ -72,7 +71,7 @@ export const hostLabel = defineCommand<{ name: string; labels: string[] }>({
   run: async ({ name, labels }, context) => {
     const body = { labels: Object.fromEntries(labels.map(parseLabel)) }
     await followMoves(await requireHost(context), hostPath(name), body, context)
-    context.err.line(printable(`updated the labels of ${name}`))
+    context.err.line(`updated the labels of ${name}`)
     return 0
   },
 })

@@ -46,7 +46,7 @@ const printKeys = async (
 ): Promise<void> => {
   const { out } = context
   out.write(renderTable(COLUMNS, keys, out))
-  for (const line of describeKeyProgress(ingress)) out.line(printable(line))
+  for (const line of describeKeyProgress(ingress)) out.line(line)
   if (keys.length < 2) return
   out.line(
     kept_for.length === 0
@@ -65,7 +65,7 @@ const rotate = async (json: boolean, context: CommandContext): Promise<void> => 
     hint: [{ text: 'it may still be in progress; check with', command: 'serfnode keys' }],
   }).post('/v1/keys/rotate')
   if (json) {
-    out.line(JSON.stringify(rotated))
+    out.print(JSON.stringify(rotated))
     return
   }
   const { epoch, members, kept_for } = rotated
@@ -121,7 +121,7 @@ export const keys = defineCommand<KeysCommandOptions>({
       return 0
     }
     const list = await listKeys(context)
-    if (json) context.out.line(JSON.stringify(list, null, 2))
+    if (json) context.out.print(JSON.stringify(list, null, 2))
     else await printKeys(list, context)
     return 0
   },

@@ -41,7 +41,7 @@ const watch = async (
       ...result.items.filter(({ key, epoch }) => known.get(key) !== epoch),
       ...removed,
     ]) {
-      context.out.line(json ? JSON.stringify(change) : formatItem(change))
+      context.out.print(json ? JSON.stringify(change) : formatItem(change))
     }
     known = epochs
   }
@@ -81,7 +81,7 @@ export const kv = defineCommand<KvCommandOptions>({
     if (action === 'ls') {
       const { items } = await storeReader(context).get('/v1/kv', { prefix: key ?? '' })
       for (const line of json ? [JSON.stringify(items, null, 2)] : items.map(formatItem))
-        out.line(line)
+        out.print(line)
       return 0
     }
     if (key === undefined) throw new CommandError('usage', `kv ${action} needs a key`)
@@ -95,9 +95,9 @@ export const kv = defineCommand<KvCommandOptions>({
       throw new CommandError('not-found', `there is no key ${key}`, {
         hint: [{ text: 'to list them', command: 'serfnode kv ls' }],
       })
-    if (json) out.line(JSON.stringify(item, null, 2))
-    else if (out.columns === undefined) out.line(item.value.replace(/\n$/, ''))
-    else for (const line of item.value.replace(/\n$/, '').split('\n')) out.line(printable(line))
+    if (json) out.print(JSON.stringify(item, null, 2))
+    else if (out.columns === undefined) out.print(item.value.replace(/\n$/, ''))
+    else for (const line of item.value.replace(/\n$/, '').split('\n')) out.line(line)
     return 0
   },
 })

@@ -1,6 +1,5 @@
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../../lib/command-error.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import { describeKeptData } from '../../../operations/hosts/leave/kept-data.ts'
 import { type Departure, leaveCluster } from '../../../operations/hosts/leave/leave-cluster.ts'
 import { leaveNamedHost } from '../../../operations/hosts/leave/leave-named-host.ts'
@@ -25,7 +24,7 @@ export const leave = defineCommand<{ name?: string; yes?: boolean }>({
       })
     const command = [commandPrefix(context), 'leave', ...(name ? [name] : [])].join(' ')
     const consent: Consent = async (consequence) =>
-      yes ? context.err.line(printable(consequence)) : requireConsent(consequence, command, context)
+      yes ? context.err.line(consequence) : requireConsent(consequence, command, context)
     const departure =
       name === undefined
         ? await leaveHere(consent, context)
@@ -34,7 +33,7 @@ export const leave = defineCommand<{ name?: string; yes?: boolean }>({
       ...describeKeptData(departure.kept, departure.name ?? 'this host'),
       describeDeparture(departure, context),
     ]
-    for (const line of lines) context.err.line(printable(line))
+    for (const line of lines) context.err.line(line)
     return 0
   },
 })

@@ -1,5 +1,4 @@
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import { requireConsent } from '../../../operations/streams/confirm.ts'
 import { type PromoteRequest, promoteCopies } from '../../../operations/volumes/promote-copy.ts'
 import { type MoveRequest, requestMove } from '../../../operations/volumes/request-move.ts'
@@ -46,7 +45,7 @@ export const promote = defineCommand<PromoteRequest & { yes?: boolean }>({
   runsIn: 'anywhere',
   run: async ({ yes, ...request }, context) => {
     const consent = async (consequence: string): Promise<void> => {
-      if (yes) context.err.line(printable(consequence))
+      if (yes) context.err.line(consequence)
       else
         await requireConsent(
           consequence,

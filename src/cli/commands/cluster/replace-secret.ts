@@ -7,7 +7,6 @@ import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { describeError } from '../../../lib/errors.ts'
 import { formatStep } from '../../../lib/steps.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import {
   awaitIngressKeys,
   fetchIngressKeys,
@@ -32,7 +31,7 @@ export const replaceSecret = async (
   })
   const report = await agent.post('/v1/keys/replace', { exclude })
   const print = (lines: readonly string[]): void => {
-    if (!json) for (const line of lines) context.out.line(printable(line))
+    if (!json) for (const line of lines) context.out.line(line)
   }
   print(describeReplacement(report, commandPrefix(context)))
   const ingress = await awaitIngressKeys(() => fetchIngressKeys(context, readSecretId), {
@@ -41,7 +40,7 @@ export const replaceSecret = async (
     onPending: () => context.err.line('waiting for the hosts to replace the keys of HTTPS'),
   })
   print([...describeKeyProgress(ingress), ...describeUserSteps(ingress, commandPrefix(context))])
-  if (json) context.out.line(JSON.stringify({ ...report, ingress }, null, 2))
+  if (json) context.out.print(JSON.stringify({ ...report, ingress }, null, 2))
   if (isFinished(ingress)) return
   throw new CommandError('failed', 'the secret is replaced, but old keys of HTTPS may still work', {
     hint: [

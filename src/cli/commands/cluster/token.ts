@@ -30,7 +30,7 @@ export const token = defineCommand<TokenCommandOptions>({
   needsNoNode: ({ new: isNew }) => isNew === true,
   run: async ({ json, new: isNew }, context) => {
     const text = isNew ? encodeToken({ ...newSecret(), seeds: [] }) : await issueToken(context)
-    context.out.line(json ? JSON.stringify({ token: text }) : text)
+    context.out.print(json ? JSON.stringify({ token: text }) : text)
     return 0
   },
 })

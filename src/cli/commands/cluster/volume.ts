@@ -1,7 +1,6 @@
 // `serfnode volume ...`: the volumes of Compose services, on all hosts.
 
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import type { ProjectOptions } from '../../../operations/project/find-project.ts'
 import { askUnless } from '../../../operations/streams/confirm.ts'
 import { acceptVolume } from '../../../operations/volumes/accept-volume.ts'
@@ -23,7 +22,7 @@ export const volumeLs = defineCommand<{ json?: boolean }>({
   runsIn: 'anywhere',
   run: async ({ json }, context) => {
     const volumes = await listClusterVolumes(await openVolumeCluster(context), { withSizes: true })
-    if (json) context.out.line(JSON.stringify(volumes, null, 2))
+    if (json) context.out.print(JSON.stringify(volumes, null, 2))
     else if (volumes.length === 0) context.err.line('no service has used a volume')
     else context.out.write(renderVolumes(volumes, context.out))
     return 0
@@ -64,7 +63,7 @@ export const volumeRm = defineCommand<{ name: string; on?: string; yes?: boolean
   run: async ({ name, on, yes }, context) => {
     const consent = askUnless(yes, `${commandPrefix(context)} ${context.argv.join(' ')}`, context)
     const host = await removeCopy({ name, on }, consent, context)
-    context.err.line(printable(`deleted volume ${name} from ${host}`))
+    context.err.line(`deleted volume ${name} from ${host}`)
     return 0
   },
 })
@@ -82,7 +81,7 @@ export const volumeAccept = defineCommand<{ name: string; yes?: boolean }>({
   run: async ({ name, yes }, context) => {
     const consent = askUnless(yes, `${commandPrefix(context)} volume accept ${name}`, context)
     const host = await acceptVolume(name, consent, context)
-    context.err.line(printable(`accepted ${name} on ${host}`))
+    context.err.line(`accepted ${name} on ${host}`)
     return 0
   },
 })
@@ -101,7 +100,7 @@ export const volumeForget = defineCommand<{ name: string; yes?: boolean }>({
       askUnless(yes, `${commandPrefix(context)} volume forget ${name}`, context),
       context,
     )
-    context.err.line(printable(`forgot volume ${name}`))
+    context.err.line(`forgot volume ${name}`)
     return 0
   },
 })

@@ -3,7 +3,6 @@ import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { requireHost } from '../../../connect/nodes/find-host.ts'
 import { toServiceKey } from '../../../lib/replica-key.ts'
 import { formatSteps } from '../../../lib/steps.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import { findMoves, printMoves } from '../../../operations/hosts/follow-moves.ts'
 import { toRiskPrefixes } from '../../../operations/hosts/report-risks.ts'
 import { formatAge } from '../../../spec/units.ts'
@@ -29,7 +28,7 @@ const printRisks = async (
       const { reason, steps } = describeRisks([risk])
       return { ...risk, reason, steps, advice: formatSteps(steps) }
     })
-    out.line(JSON.stringify({ hosts, outages, risks: described, backups }, null, 2))
+    out.print(JSON.stringify({ hosts, outages, risks: described, backups }, null, 2))
   } else if (hosts < 2)
     out.line(
       `all services stop with the only host; to add another: ${commandPrefix(context)} host add`,
@@ -37,9 +36,9 @@ const printRisks = async (
   else {
     const [headline, ...lines] = formatAllRisks(risks, toRiskPrefixes(context))
     const caveat = outages.length > 0 ? 'apart from what is down now, ' : ''
-    for (const line of [caveat + headline, ...lines]) out.line(printable(line))
+    for (const line of [caveat + headline, ...lines]) out.line(line)
   }
-  if (!json) for (const each of backups) out.line(printable(describeBackupAge(each, context)))
+  if (!json) for (const each of backups) out.line(describeBackupAge(each, context))
 }
 
 type BackupAge = { project: string; last_good?: string | undefined }
@@ -86,11 +85,11 @@ export const whatIf = defineCommand<WhatIfCommandOptions>({
           }
         : { to: replicaHostName(after, replica) }),
     }))
-    if (json) context.out.line(JSON.stringify(moves, null, 2))
+    if (json) context.out.print(JSON.stringify(moves, null, 2))
     else {
       printMoves(before, after, context)
       const takeovers = moves.flatMap((move) => ('takeover' in move && move.takeover) || [])
-      for (const line of new Set(takeovers)) context.out.line(printable(line))
+      for (const line of new Set(takeovers)) context.out.line(line)
     }
     return 0
   },

@@ -33,7 +33,7 @@ export const composeEvents = defineComposeCommand<
     const view = await followProjectEvents(
       { project: name, services },
       options,
-      (event) => context.out.line(format(event)),
+      (event) => context.out.print(format(event)),
       context,
     )
     return context.signal.aborted ? 130 : exitCodeOfView(view)

@@ -46,7 +46,7 @@ export const composeImages = defineComposeCommand<ImagesOptions>({
     const cluster = await connectClusterEngines(context)
     const images = await listContainerImages(cluster, { project: name, services }, context)
     if (quiet) for (const id of new Set(images.map(bareId))) out.line(id)
-    else if (format === 'json') out.line(JSON.stringify(images))
+    else if (format === 'json') out.print(JSON.stringify(images))
     else out.write(renderImages(images))
     return exitCodeOfView(cluster)
   },

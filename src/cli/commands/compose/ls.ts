@@ -61,7 +61,7 @@ export const composeLs = defineComposeCommand<LsOptions>({
         ConfigFiles: 'N/A',
       }))
     if (quiet) for (const { Name } of projects) out.line(Name)
-    else if (format === 'json') out.line(JSON.stringify(projects))
+    else if (format === 'json') out.print(JSON.stringify(projects))
     else {
       const rows = [['NAME', 'STATUS', 'CONFIG FILES'], ...projects.map(Object.values)]
       out.write(alignColumns(rows, { minWidth: 20, gap: 3 }))

@@ -1,7 +1,6 @@
 import { InvalidArgumentError } from 'commander'
 import { connectClusterEngines, listServiceViews } from '../../../connect/engine/cluster-engines.ts'
 import { CommandError } from '../../../lib/command-error.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
 import { requireRunningContainer } from '../../../operations/containers/project-containers.ts'
 import {
@@ -53,7 +52,7 @@ export const composePort = defineComposeCommand<PortOptions>({
       )
     }
     if (!container.isLocal && !proxiedPublishers(container, views).some(isWanted))
-      warn(context.err, `this port is open only on the host ${printable(container.host)}`)
+      warn(context.err, `this port is open only on the host ${container.host}`)
     context.out.line(`${publisherAddress(publisher)}:${publisher.PublishedPort}`)
     return 0
   },

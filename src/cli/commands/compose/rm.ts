@@ -45,7 +45,7 @@ export const composeRm = defineComposeCommand<RmCommandOptions>({
       `Going to remove ${stopped.map(({ container }) => container).join(', ')}`,
     )
     if (stopped.length === 0) context.err.line('No stopped containers')
-    else if (force) context.out.line(plan)
+    else if (force) context.out.print(plan)
     const doomed =
       stopped.length > 0 && (force || (await isConfirmed(plan, context))) ? stopped : []
     const problems = await removeReplicas(control, doomed, { volumes })

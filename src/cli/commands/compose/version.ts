@@ -17,7 +17,7 @@ export const composeVersion = defineComposeCommand<VersionOptions>({
   run: async ({ short, format }, { out }) => {
     const version = `v${COMPOSE_VERSION}`
     if (short) out.line(COMPOSE_VERSION)
-    else if (format === 'json') out.line(JSON.stringify({ version, serfnode: VERSION }))
+    else if (format === 'json') out.print(JSON.stringify({ version, serfnode: VERSION }))
     else out.line(`Docker Compose version ${version} (emulated by Serfnode ${VERSION})`)
     return 0
   },

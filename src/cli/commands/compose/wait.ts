@@ -1,5 +1,4 @@
 import { CommandError } from '../../../lib/command-error.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import { downProject } from '../../../operations/down/down-project.ts'
 import { awaitExits } from '../../../operations/lifecycle/await-exits.ts'
 import { selectComposeTargets } from '../../../operations/lifecycle/select-targets.ts'
@@ -22,7 +21,7 @@ export const composeWait = defineComposeCommand<{ services: string[]; downProjec
     )
     let lastCode: number | undefined
     await awaitExits(control, targets, ({ container, exitCode }) => {
-      context.out.line(printable(`container "${container}" exited with status code ${exitCode}`))
+      context.out.line(`container "${container}" exited with status code ${exitCode}`)
       lastCode = exitCode
     })
     if (lastCode === undefined) {

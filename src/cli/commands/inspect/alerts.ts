@@ -54,17 +54,17 @@ export const alertsLs = defineCommand<{ json?: boolean }>({
     const { out, err } = context
     const { alerts, receivers } = await (await requireHost(context)).get('/v1/alerts')
     if (json) {
-      out.line(JSON.stringify({ alerts, receivers }, null, 2))
+      out.print(JSON.stringify({ alerts, receivers }, null, 2))
       return 0
     }
     const prefix = commandPrefix(context)
     for (const line of alerts.flatMap((alert) => describeAlert(alert, receivers, out, prefix)))
-      out.line(line)
+      out.print(line)
     if (alerts.length === 0) out.line('no alert is open')
     if (receivers.length === 0) err.line(`alerts are sent nowhere; ${formatStep(SET_UP, prefix)}`)
     for (const receiver of receivers) {
       const failure = receiver.error ? `; the last attempt failed, ${receiver.error}` : ''
-      out.line(printable(`receiver: ${receiverName(receiver)}${failure}`))
+      out.line(`receiver: ${receiverName(receiver)}${failure}`)
     }
     return 0
   },
@@ -84,10 +84,10 @@ export const alertsTest = defineCommand<{ json?: boolean }>({
       throw new CommandError('not-found', 'no project has a receiver of alerts', {
         hint: [SET_UP],
       })
-    if (json) context.out.line(JSON.stringify(receivers, null, 2))
+    if (json) context.out.print(JSON.stringify(receivers, null, 2))
     else
       for (const each of receivers)
-        context.out.line(printable(`${receiverName(each)}: ${each.error ?? 'sent'}`))
+        context.out.line(`${receiverName(each)}: ${each.error ?? 'sent'}`)
     return receivers.some(({ error }) => error) ? 1 : 0
   },
 })

@@ -26,8 +26,8 @@ export const doctor = defineCommand<{ json?: boolean }>({
     const observations = await examineCluster([node], { progress, signal, commandPrefix: prefix })
     const findings = judgeCluster(observations)
     const hasFailed = findings.some(isFailed)
-    if (json) out.line(JSON.stringify({ ok: !hasFailed, findings }, null, 2))
-    else for (const line of formatFindings(findings, out.paint)) out.line(line)
+    if (json) out.print(JSON.stringify({ ok: !hasFailed, findings }, null, 2))
+    else for (const line of formatFindings(findings, out.paint)) out.print(line)
     return hasFailed ? 1 : 0
   },
 })

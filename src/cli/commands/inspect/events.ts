@@ -45,7 +45,7 @@ const createEventPrinter = async (
     lastIndex = record.index
     if (!matchesSince(record, since, nowMs)) return
     firstPrinted = Math.min(firstPrinted, record.index)
-    out.line(json ? JSON.stringify(record) : formatEvent(record, out, machines))
+    out.print(json ? JSON.stringify(record) : formatEvent(record, out, machines))
   }
   return {
     /** Prints complete records, as a remote node sends them. */
@@ -62,7 +62,7 @@ const createEventPrinter = async (
         if (entry.kind === 'event') printNew(entry.record)
         if (entry.kind !== 'handled' || entry.index < firstPrinted) continue
         const { index, id, handled } = entry
-        out.line(
+        out.print(
           json
             ? JSON.stringify({ index, id, handled })
             : `#${index}  ${formatHandlerResult(handled, out)}`,

@@ -2,7 +2,6 @@ import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { requireHost } from '../../../connect/nodes/find-host.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { formatAdvice } from '../../../lib/steps.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import { currentProjectName, matchReplicas } from '../../../operations/containers/replicas.ts'
 import { formatAge } from '../../../spec/units.ts'
 import type { ReplicaView } from '../../../views/placement-view.ts'
@@ -82,7 +81,7 @@ export const explain = defineCommand<ExplainCommandOptions>({
         (each) => each.project === replica.project && each.service === replica.service,
       ),
     })
-    if (json) context.out.line(JSON.stringify(replicas.map(withAutoscaler), null, 2))
+    if (json) context.out.print(JSON.stringify(replicas.map(withAutoscaler), null, 2))
     else {
       const machines = await host.machines(placement.hosts)
       const prefix = commandPrefix(context)
@@ -90,7 +89,7 @@ export const explain = defineCommand<ExplainCommandOptions>({
         if ('number' in each) return explainReplica(each, machines, Date.now(), prefix)
         return 'metric' in each ? explainAutoscaler(each) : explainJob(each, Date.now(), prefix)
       })
-      for (const line of lines) context.out.line(printable(line))
+      for (const line of lines) context.out.line(line)
     }
     return 0
   },

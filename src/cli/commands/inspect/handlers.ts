@@ -128,7 +128,7 @@ export const handlers = defineCommand<HandlersCommandOptions>({
   run: async ({ node, json }, context) => {
     const { out, err } = context
     const reports = await fetchReports(node, context)
-    if (json) out.line(JSON.stringify(reports, null, 2))
+    if (json) out.print(JSON.stringify(reports, null, 2))
     else if (reports.length === 0) {
       err.line(
         'no handlers: to add some, put them into handlers/ beside serfnode.yml (docs/nodes/handlers.md)',

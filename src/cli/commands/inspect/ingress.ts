@@ -1,7 +1,6 @@
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { requireHost } from '../../../connect/nodes/find-host.ts'
 import { CommandError } from '../../../lib/command-error.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import type { IngressView } from '../../../views/ingress-view.ts'
 import { type CommandContext, defineCommand, jsonOption } from '../../command.ts'
 import { renderUrls } from '../../output/url-table.ts'
@@ -22,7 +21,7 @@ export const ingressLs = defineCommand<{ json?: boolean }>({
   run: async ({ json }, context) => {
     const { out, err } = context
     const { urls, proxies } = await readIngress(context)
-    if (json) out.line(JSON.stringify({ urls, proxies }, null, 2))
+    if (json) out.print(JSON.stringify({ urls, proxies }, null, 2))
     else if (urls.length > 0) out.write(renderUrls({ urls, proxies }, out, commandPrefix(context)))
     else
       err.line(
@@ -51,8 +50,8 @@ export const ingressRoot = defineCommand<{ json?: boolean }>({
           },
         ],
       })
-    if (json) context.out.line(JSON.stringify({ root }, null, 2))
-    else for (const line of root.trim().split('\n')) context.out.line(printable(line))
+    if (json) context.out.print(JSON.stringify({ root }, null, 2))
+    else for (const line of root.trim().split('\n')) context.out.line(line)
     return 0
   },
 })

@@ -127,7 +127,7 @@ export const members = defineCommand<MembersCommandOptions>({
     const { entries, hasAgentAnswered } = await listMembers(filter, context)
     const { out } = context
     if (json) {
-      out.line(JSON.stringify(entries, null, 2))
+      out.print(JSON.stringify(entries, null, 2))
       return 0
     }
     const machines = hasAgentAnswered ? await fetchMachines(context) : NO_MACHINES
@@ -135,7 +135,7 @@ export const members = defineCommand<MembersCommandOptions>({
     const hidesFormer = out.columns !== undefined && status === undefined
     const { current, footer } = hidesFormer ? hideFormerMembers(rows) : { current: rows }
     out.write(renderTable(memberColumns(Date.now()), current, out))
-    if (footer !== undefined) out.line(out.paint('dim', footer))
+    if (footer !== undefined) out.print(out.paint('dim', footer))
     return 0
   },
 })

@@ -7,7 +7,6 @@ import { findNodes, selectRunningNode } from '../../../connect/nodes/nodes.ts'
 import { openLinks } from '../../../dashboard/links.ts'
 import { serveDashboard } from '../../../dashboard/server/serve-dashboard.ts'
 import { CommandError } from '../../../lib/command-error.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import { untilAborted } from '../../../lib/time.ts'
 import { toRiskPrefixes } from '../../../operations/hosts/report-risks.ts'
 import { findInstalledFile } from '../../../operations/installed-files.ts'
@@ -62,7 +61,7 @@ export const open = defineCommand<OpenCommandOptions>({
       address.type === 'unix' ? undefined : address.host,
     )
     const onAction = (text: string): void =>
-      err.line(printable(`${new Date().toISOString().slice(0, 19)}Z  ${text}`))
+      err.line(`${new Date().toISOString().slice(0, 19)}Z  ${text}`)
     const dashboard = await serveDashboard({
       links,
       assetDir,
@@ -81,7 +80,7 @@ export const open = defineCommand<OpenCommandOptions>({
     })
     const invite = (): string => {
       const url = dashboard.invite()
-      if (certificate && err.colours) err.line(renderANSI(url, { border: 2 }))
+      if (certificate && err.colours) err.print(renderANSI(url, { border: 2 }))
       out.line(url)
       return url
     }

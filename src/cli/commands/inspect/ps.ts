@@ -31,7 +31,7 @@ const printCluster = async (
     '../../../operations/inspect/cluster-view.ts'
   )
   const nodes = await listClusterNodes(context)
-  if (json) context.out.line(JSON.stringify(nodes, null, 2))
+  if (json) context.out.print(JSON.stringify(nodes, null, 2))
   else {
     const { renderCluster } = await import('../../output/cluster-table.ts')
     const { fetchMachines } = await import('../../../operations/inspect/fetch-machines.ts')
@@ -84,8 +84,8 @@ export const ps = defineCommand<PsCommandOptions>({
     }
     const outage = node === undefined && (await findHostOutage(nodes, context))
     if (outage) warnOfPartialView(outage, context)
-    if (json) context.out.line(JSON.stringify(nodes, null, 2))
-    else if (nodes.length === 0) context.err.line(describeNoNode(commandPrefix(context)))
+    if (json) context.out.print(JSON.stringify(nodes, null, 2))
+    else if (nodes.length === 0) context.err.print(describeNoNode(commandPrefix(context)))
     else
       context.out.write(
         renderNodes(

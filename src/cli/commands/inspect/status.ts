@@ -45,7 +45,7 @@ export const status = defineCommand<StatusCommandOptions>({
     }
     const report = await fetchReport(node, context)
     const machines = await fetchMachinesForReport(report, context)
-    if (json) context.out.line(JSON.stringify({ ...report, problems: machines.problems }, null, 2))
+    if (json) context.out.print(JSON.stringify({ ...report, problems: machines.problems }, null, 2))
     else
       context.out.write(
         renderReport(report, context.out, Date.now(), machines, commandPrefix(context)),

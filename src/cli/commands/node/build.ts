@@ -26,7 +26,7 @@ export const build = defineCommand<NodeBuildRequest & { json?: boolean }>({
   runsIn: 'anywhere',
   run: async ({ json, ...request }, context) => {
     const id = await buildNodeImage(request, context)
-    context.out.line(json ? JSON.stringify({ image: request.tag, id }) : request.tag)
+    context.out.print(json ? JSON.stringify({ image: request.tag, id }) : request.tag)
     return 0
   },
 })

@@ -30,8 +30,8 @@ const printContainer = (
     : ' (a helper container that was left behind)'
   const verb = dryRun ? 'would remove' : error === undefined ? 'removed' : 'cannot remove'
   const line = `${verb} ${container}${origin}${error === undefined ? '' : `: ${error}`}`
-  if (error === undefined) context.out.line(line)
-  else context.err.line(line)
+  if (error === undefined) context.out.print(line)
+  else context.err.print(line)
 }
 
 const printLeftover = (leftover: CollectableVolume, { out }: CommandContext): void => {
@@ -93,7 +93,7 @@ export const gc = defineCommand<GcCommandOptions>({
     })
     const { containers, leftovers } = garbage
     const collected = [...containers, ...garbage.volumes]
-    if (json) context.out.line(JSON.stringify(volumes ? collected : containers, null, 2))
+    if (json) context.out.print(JSON.stringify(volumes ? collected : containers, null, 2))
     else {
       for (const { volume, removed, error } of garbage.volumes) {
         if (removed) context.out.line(`removed volume ${volume}`)

@@ -1,6 +1,5 @@
 import { join, relative, resolve } from 'node:path'
 import { CommandError } from '../../../lib/command-error.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import { addRecipe } from '../../../operations/init/add-recipe.ts'
 import {
   addWorkflow,
@@ -91,7 +90,7 @@ const writeRecipe = async (name: string, dir: string, context: CommandContext): 
   const shown = (file: string): string => relative(cwd, resolve(target, file))
   const converted = await convertRecipe(name, target)
   if (converted) {
-    for (const line of describeConversion(converted, shown)) out.line(printable(line))
+    for (const line of describeConversion(converted, shown)) out.line(line)
     return
   }
   const { files, generated, kept, include, composeFile } = await addRecipe(name, target)
@@ -104,7 +103,7 @@ const writeRecipe = async (name: string, dir: string, context: CommandContext): 
   if (kept.length > 0) out.line(`${shown('.env')} has ${kept.join(', ')} already.`)
   if (composeFile !== undefined) {
     out.line(`Add this to ${shown(composeFile)}, which must not have its own service db:`)
-    out.line(`\n${include}`)
+    out.print(`\n${include}`)
   }
   out.line(
     `Your services reach the database as db. Its settings are in ${shown(name)}/compose.yaml.`,
@@ -136,7 +135,7 @@ const writeWorkflow = async (
   // Behind a symlink, `up` may name the project after either path.
   const cwd = await chooseFolder({}, { ...context, cwd: resolve(context.cwd, dir) })
   const { file, project, cluster, mergeInto } = await addWorkflow(ci, { ...context, cwd })
-  out.line(`${join(dir, file)}\n`)
+  out.print(`${join(dir, file)}\n`)
   if (mergeInto) out.line(`Move its content into ${join(dir, mergeInto)}, which was not changed.`)
   out.line(
     `It deploys the project ${project} to the cluster ${cluster}. For other names, edit its PROJECT and CLUSTER.`,

@@ -54,7 +54,7 @@ export const lead = defineCommand<LeadCommandOptions>({
   run: async ({ node, json }, context) => {
     const text = await (context.inNode ? leadFromInside : leadFromHost)(node, context)
     const { role, epoch } = JSON.parse(text) as { role: string; epoch: number }
-    context.out.line(
+    context.out.print(
       json ? JSON.stringify({ role, epoch }, null, 2) : `leads ${role}, epoch ${epoch}`,
     )
     return 0

@@ -91,13 +91,13 @@ const printAnswer = (
 ): void => {
   const fields = toPayloadFields(payload)
   if (!json) {
-    out.line(
+    out.print(
       `${out.paint('bold', `${printable(displayName(machines, name))}:`)} ${formatAnswer(fields)}`,
     )
     return
   }
   if ('payload' in fields) fields.payload = stripSuccessSuffix(fields.payload)
-  out.line(JSON.stringify({ id, name, ...fields }))
+  out.print(JSON.stringify({ id, name, ...fields }))
 }
 
 const printEnd = (
@@ -105,7 +105,7 @@ const printEnd = (
   { out, err }: CommandContext,
   { json, machines }: QueryOutput,
 ): void => {
-  if (json) out.line(JSON.stringify({ answered, none, silent }))
+  if (json) out.print(JSON.stringify({ answered, none, silent }))
   else if (answered === 0) err.line('no answer')
   const names = silent.map(({ name }) => printable(displayName(machines, name))).join(', ')
   if (!json && silent.length > 0) err.line(`silent: ${names}`)

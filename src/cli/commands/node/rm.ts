@@ -30,7 +30,7 @@ export const rm = defineCommand<RmCommandOptions>({
   run: async ({ nodes: names, volumes = false, force = false }, context) => {
     const onRemoved = (container: string) => context.out.line(container)
     const { keepsHostState } = await removeNodes(names, { volumes, force, onRemoved }, context)
-    if (keepsHostState) context.err.line(describeHostState(commandPrefix(context)))
+    if (keepsHostState) context.err.print(describeHostState(commandPrefix(context)))
     return 0
   },
 })

@@ -48,7 +48,7 @@ export const run = defineCommand<RunCommandOptions>({
   checkLine: refuseServiceAsImage,
   run: async (options, context) => {
     const isUp = await launchNode(options, context, (node) =>
-      context.out.line(options.json ? JSON.stringify(node) : node.address),
+      context.out.print(options.json ? JSON.stringify(node) : node.address),
     )
     return isUp ? 0 : 130
   },

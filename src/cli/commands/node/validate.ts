@@ -1,7 +1,7 @@
 import { stat } from 'node:fs/promises'
 import { dirname, relative, resolve } from 'node:path'
 import { printable } from '../../../lib/terminal/printable.ts'
-import { warn } from '../../../lib/terminal/screen.ts'
+import { warnInLines } from '../../../lib/terminal/screen.ts'
 import { findProjectHandlers } from '../../../operations/build/project-handlers.ts'
 import {
   type NodeProject,
@@ -54,17 +54,17 @@ export const validate = defineCommand<ValidateCommandOptions>({
       if (json) {
         const images = [...new Set(children.map(({ image }) => image))]
         const result = { ok: true, file, role, children: names, images, expose, warnings }
-        out.line(JSON.stringify(result, null, 2))
+        out.print(JSON.stringify(result, null, 2))
       } else {
-        for (const warning of warnings) warn(err, warning)
+        for (const warning of warnings) warnInLines(err, warning)
         const summary = names.length > 0 ? `children ${names.join(', ')}` : 'no children'
-        out.line(`${out.paint('green', 'OK')} ${printable(`${file}: role ${role}, ${summary}`)}`)
+        out.print(`${out.paint('green', 'OK')} ${printable(`${file}: role ${role}, ${summary}`)}`)
       }
       return 0
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error
-      if (json) out.line(JSON.stringify({ ok: false, problems: error.problems }, null, 2))
-      else for (const problem of error.problems) out.line(printable(formatProblem(problem)))
+      if (json) out.print(JSON.stringify({ ok: false, problems: error.problems }, null, 2))
+      else for (const problem of error.problems) out.line(formatProblem(problem))
       return 2
     }
   },

@@ -3,7 +3,6 @@
 import { uniq } from 'es-toolkit'
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../../lib/command-error.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
 import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
 import { listProjectMounts } from '../../../spec/compose/project-paths.ts'
@@ -125,7 +124,7 @@ export const restoreBackup = async (
   const gaps = index.missing.filter(
     (gap) => service === undefined || gap.services.includes(service),
   )
-  if (gaps.length > 0) warn(err, printable(`the backup lacks ${describeGaps(gaps)}`))
+  if (gaps.length > 0) warn(err, `the backup lacks ${describeGaps(gaps)}`)
   if (backup.has_failed_rehearsal)
     warn(err, 'the backup has failed its rehearsal, and may lack data')
   if (hasData)
@@ -136,7 +135,7 @@ export const restoreBackup = async (
       }),
     )
   const items = `${plan.items.join(', ')}${as ? ` as ${as.name}` : ''}`
-  err.line(printable(`restoring ${items} from ${describeBackup(backup)}`))
+  err.line(`restoring ${items} from ${describeBackup(backup)}`)
 
   const services = [...plan.withFiles, ...plan.dumped].filter((name) =>
     Object.hasOwn(project.services, name),
@@ -176,7 +175,7 @@ export const restoreBackup = async (
     : as || isServing
       ? ''
       : `; start its services with: ${[prefix, 'up', ...flags].join(' ')}`
-  err.line(printable(`restored ${items}${lacking}${next}`))
+  err.line(`restored ${items}${lacking}${next}`)
 }
 
 /** An import needs only the constraints of the services. */

@@ -4,8 +4,7 @@
 import { uniq } from 'es-toolkit'
 import { CommandError, formatHint } from '../../../lib/command-error.ts'
 import { describeError } from '../../../lib/errors.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
-import { warn } from '../../../lib/terminal/screen.ts'
+import { warn, warnInLines } from '../../../lib/terminal/screen.ts'
 import type { BackupSettings } from '../../../spec/service/backup.ts'
 import type { OperationContext } from '../../context.ts'
 import type { RestoredProject } from '../../volumes/archives/plan-restore.ts'
@@ -221,14 +220,14 @@ const recover = async (
   const fail = (state: string): CommandError => {
     const advice = error instanceof CommandError && error.hint ? [formatHint(error.hint)] : []
     // The error of an interrupt is not printed.
-    if (context.signal.aborted) warn(context.err, state.replace('\n', '\n  '))
+    if (context.signal.aborted) warnInLines(context.err, state.replace('\n', '\n  '))
     return new CommandError('failed', describeError(error), { hint: [state, ...advice].join('\n') })
   }
   const putBack = async (): Promise<void> => {
     context.signal.throwIfAborted()
     if (isChanged) {
       if (!undo?.id || undo.missing.length > 0 || !restore.hasData) throw error
-      warn(context.err, printable(`${describeError(error)}; putting the present data back`))
+      warn(context.err, `${describeError(error)}; putting the present data back`)
       const plan = planBackupRestore(undo, undefined, settings, await actions.observe())
       await actions.stop(outage.writers)
       await replaceData(plan, outage, { ...restore, discardCurrent: true }, actions, {})
@@ -239,8 +238,7 @@ const recover = async (
     await putBack()
     return fail('the services run on the data that they had')
   } catch (second) {
-    if (second !== error && !context.signal.aborted)
-      warn(context.err, printable(describeError(second)))
+    if (second !== error && !context.signal.aborted) warn(context.err, describeError(second))
     const stopped = `${outage.writers.join(', ') || 'no service'} may be stopped`
     if (!isChanged) return fail(`nothing was replaced, but ${stopped}; an up starts them`)
     const next =

@@ -2,7 +2,6 @@
 import { posix } from 'node:path'
 import { CommandError } from '../../../lib/command-error.ts'
 import { embedScript } from '../../../lib/embed-script.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import { runAttachedHelper } from '../../../runtime/attached-helper.ts'
 import { createCopyVolume } from '../../../runtime/volumes/copies/copy-volumes.ts'
 import {
@@ -30,7 +29,7 @@ export const replaceData = async (
     await work.catch((cause: unknown) => {
       throw new CommandError('failed', `restore ${what}`, { cause })
     })
-    context.err.line(printable(`restored ${what}`))
+    context.err.line(`restored ${what}`)
   }
   for (const path of paths) await replace(path.entry, replacePath(path, context))
   for (const part of dumps) await replace(`the dump of ${part.services}`, loadDump(part, context))

@@ -5,7 +5,6 @@ import type { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import * as v from 'valibot'
 import { SerfnodeError } from '../../../lib/errors.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import { deadlineSignal, waitAtMost } from '../../../lib/time.ts'
 import type { BackupSettings } from '../../../spec/service/backup.ts'
 import type { OperationContext } from '../../context.ts'
@@ -141,8 +140,7 @@ export const openRestic = (
       if (fault === 'unreadable') unreadable.push(cause)
       else if (fault) giveUp(fault, cause)
       // It tries again for a long time, so the log says early what it waits for.
-      else if (RETRY.test(line) && !RETRY.test(errors))
-        err.line(printable(`restic tries again: ${cause}`))
+      else if (RETRY.test(line) && !RETRY.test(errors)) err.line(`restic tries again: ${cause}`)
       errors = `${errors}${line}\n`.slice(-MAX_ERROR_LENGTH)
     })
     const exited = new Promise<void>((resolve, reject) => {
@@ -190,7 +188,7 @@ export const openRestic = (
       const json = await text(output)
       await exited.catch((error: ResticError) => {
         if (!skipsUnreadable || error.code !== 'unreadable') throw error
-        err.line(printable(error.message))
+        err.line(error.message)
       })
       return v.parse(v.array(ResticSnapshotSchema), JSON.parse(json))
     },

@@ -1,11 +1,12 @@
 // The program in the backup image: the scheduled job, or one step of a command.
+
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { Readable } from 'node:stream'
 import { CommandError } from '../../../lib/command-error.ts'
 import { describeError } from '../../../lib/errors.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
+import { withWriter } from '../../../lib/terminal/screen.ts'
 import { deadlineSignal } from '../../../lib/time.ts'
 import { type BackupSettings, parseBackupSettings } from '../../../spec/service/backup.ts'
 import type { StreamingContext } from '../../context.ts'
@@ -75,18 +76,18 @@ const runJob = async (file: string, context: StreamingContext): Promise<number> 
   try {
     const settings = parseBackupSettings(JSON.parse(await readFile(file, 'utf8')))
     const actions = createJobActions(await openContext(settings, context))
-    context.err.line(await runScheduledBackup(settings, actions))
+    context.err.print(await runScheduledBackup(settings, actions))
     return 0
   } catch (error) {
-    context.err.line(printable(describeError(error).replace(/\s*\n\s*/g, ' ')))
+    context.err.line(describeError(error).replace(/\s*\n\s*/g, ' '))
     return 1
   }
 }
 
 const answerRequest = async (context: StreamingContext): Promise<number> => {
-  const send = (line: WorkerLine): void => context.out.line(JSON.stringify(line))
+  const send = (line: WorkerLine): void => context.out.print(JSON.stringify(line))
   const write = (text: string): void => send({ type: 'progress', text })
-  const err = { ...context.err, write, line: (text = '') => write(`${text}\n`) }
+  const err = withWriter(context.err, write)
   const lines = createInterface({ input: Readable.from(context.stdin) })
   // The engine closes the input when the command has gone.
   const gone = new AbortController()

@@ -1,7 +1,8 @@
 // What a scratch copy does to the cluster. Its steps are those of `volume import`, `up` and `down -v`.
+
 import { STATE_DIR } from '../../../cluster/secret/secret-file.ts'
 import { CommandError } from '../../../lib/command-error.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
+import { mute } from '../../../lib/terminal/screen.ts'
 import { deadlineSignal } from '../../../lib/time.ts'
 import { LABEL } from '../../../runtime/labels.ts'
 import { downProject } from '../../down/down-project.ts'
@@ -20,7 +21,7 @@ const REMOVAL_TIMEOUT_MS = 300_000
 
 export const createScratchActions = (context: WorkerContext): ScratchActions => {
   const { settings, err } = context
-  const quiet = { ...context, err: { ...err, write: () => {}, line: () => {} } }
+  const quiet = { ...context, err: mute(err) }
   const until = (signal: AbortSignal) => ({
     ...quiet,
     signal: AbortSignal.any([context.signal, signal]),
@@ -92,7 +93,7 @@ export const createScratchActions = (context: WorkerContext): ScratchActions => 
     },
 
     deploy: async (name, specs, awaited, signal) => {
-      err.line(printable(`starting a scratch copy of ${Object.keys(specs).join(', ')} as ${name}`))
+      err.line(`starting a scratch copy of ${Object.keys(specs).join(', ')} as ${name}`)
       await deploySpecs(name, specs, awaited, until(signal))
     },
 
@@ -103,7 +104,7 @@ export const createScratchActions = (context: WorkerContext): ScratchActions => 
           cause,
         })
       })
-      err.line(printable(`loaded ${part.file} into the scratch copy`))
+      err.line(`loaded ${part.file} into the scratch copy`)
     },
   }
 }

@@ -5,7 +5,6 @@ import { finished } from 'node:stream/promises'
 import { describeUnreachable, isHostReachable } from '../../../connect/engine/host-engines.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { embedScript } from '../../../lib/embed-script.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import { pollUntil } from '../../../lib/time.ts'
 import { readStdout } from '../../../runtime/attached-helper.ts'
 import { readOutputTail } from '../../../runtime/hooks/hook-error.ts'
@@ -139,7 +138,7 @@ export const loadDump = async (part: BackupPart, context: WorkerContext): Promis
         [`the restore command has exited with code ${code}`, ...lines.slice(-5)].join('\n  '),
       )
     for (const line of lines)
-      if (line.startsWith('WARNING:')) context.err.line(printable(`${service}: ${line}`))
+      if (line.startsWith('WARNING:')) context.err.line(`${service}: ${line}`)
   } finally {
     stdin.destroy()
   }

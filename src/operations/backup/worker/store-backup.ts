@@ -2,7 +2,6 @@
 
 import { randomBytes } from 'node:crypto'
 import { CommandError } from '../../../lib/command-error.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import { readFolderKind } from '../../../runtime/volumes/copies/read-folder.ts'
 import { formatSize } from '../../../spec/units.ts'
 import { listVolumes } from '../../../views/diagnosis/custody-notes.ts'
@@ -52,9 +51,7 @@ export const storeBackup = async (
       { waitsForLock: !only?.isTrial },
     )
     err.line(
-      printable(
-        `stored ${file}: ${formatSize(stored.bytes)}, of which ${formatSize(sentBytes)} was sent`,
-      ),
+      `stored ${file}: ${formatSize(stored.bytes)}, of which ${formatSize(sentBytes)} was sent`,
     )
     return { file, ...stored }
   }

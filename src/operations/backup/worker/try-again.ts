@@ -1,5 +1,4 @@
 import { describeError } from '../../../lib/errors.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import { pause } from '../../../lib/time.ts'
 import type { BackupGap, BackupIndex } from '../backup-catalog.ts'
 import { ResticError } from './restic.ts'
@@ -31,6 +30,6 @@ export const tryAgain = async (
         return { parts: [], missing }
       }
       deadline ??= Date.now() + patienceMs
-      err.line(printable(`${describeError(error)}; trying again`))
+      err.line(`${describeError(error)}; trying again`)
     }
 }

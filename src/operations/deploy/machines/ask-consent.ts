@@ -47,5 +47,5 @@ export const askConsent = async (
       hint: "to set it up from the distribution's packages, repeat this command with --docker",
     })
   }
-  context.err.line(LOCAL_HOST)
+  context.err.print(LOCAL_HOST)
 }

@@ -68,7 +68,7 @@ export const assertNoProblems = (
   for (const line of problems.flatMap((problem) =>
     formatError(problem, context.err, commandPrefix(context)),
   ))
-    context.err.line(line)
+    context.err.print(line)
   throw new CommandError('failed', `found ${problems.length} problems, and changed no machine`, {
     hint: 'after fixing them, repeat this command',
   })

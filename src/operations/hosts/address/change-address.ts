@@ -79,7 +79,7 @@ export const changeHostAddress = async (
   const machine = toTrialMachine(host.name, docker, node.Image, scope)
   const progress = createProgress(err)
   try {
-    progress.update(printable(`looking at the interfaces of ${host.name}`))
+    progress.update(`looking at the interfaces of ${host.name}`)
     const towards = others.flatMap(({ gossip }) => gossip?.addr ?? [])
     const network = await describeHostNetwork(machine, { towards })
     const address = wanted === AUTOMATIC ? (findSerfIp(node) ?? network.routed ?? '') : wanted
@@ -100,16 +100,16 @@ export const changeHostAddress = async (
       })
     }
 
-    progress.update(printable(`waiting until ${host.name} is at ${address}`))
+    progress.update(`waiting until ${host.name} is at ${address}`)
     const automatic = findSerfIp(node) ? undefined : toTrialChoice(network, candidate)
     await saveAddressChoice(docker, node, wanted === AUTOMATIC ? automatic : toChoice(candidate))
     const expected = { id: host.id, address, others: others.map(({ id }) => id) }
     if (!(await awaitAddress(client, expected))) throw notSeenError(host, address)
     progress.done()
     const wasPrivate = addresses.length > 0 && addresses.every(isPrivateIpv4)
-    if (wasPrivate && !isPrivateIpv4(address)) warn(err, printable(describeExposed(host)))
+    if (wasPrivate && !isPrivateIpv4(address)) warn(err, describeExposed(host))
     for (const other of hosts.filter((each) => !isHostReachable(each) && !each.left))
-      warn(err, printable(describeAbsent(other, commandPrefix(context))))
+      warn(err, describeAbsent(other, commandPrefix(context)))
     return address
   } finally {
     progress.done()

@@ -4,7 +4,6 @@ import { STATE_DIR } from '../../../cluster/secret/secret-file.ts'
 import { primaryContainerName } from '../../../connect/nodes/nodes.ts'
 import type { ContainerInspect, Docker } from '../../../drivers/docker/client.ts'
 import { describeError } from '../../../lib/errors.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
 import { deadlineSignal } from '../../../lib/time.ts'
 import { runAttachedHelper } from '../../../runtime/attached-helper.ts'
@@ -37,9 +36,7 @@ export const inspectRemains = async (
   if (ours.length > 0)
     warn(
       err,
-      printable(
-        `containers of a Serfnode image stay, and a node among them keeps its cluster's secret: ${ours.join(', ')}`,
-      ),
+      `containers of a Serfnode image stay, and a node among them keeps its cluster's secret: ${ours.join(', ')}`,
     )
   const state = node?.Mounts.find(({ Destination }) => Destination === STATE_DIR)
   const secret =
@@ -49,18 +46,14 @@ export const inspectRemains = async (
   if (secret)
     warn(
       err,
-      printable(
-        `the ${state?.Type === 'bind' ? 'folder' : 'volume'} ${secret} still has the cluster's secret and records; delete it on that machine`,
-      ),
+      `the ${state?.Type === 'bind' ? 'folder' : 'volume'} ${secret} still has the cluster's secret and records; delete it on that machine`,
     )
   const folders = await listProjectFolders(docker, node?.Image ?? SERFNODE_IMAGE, signal).catch(
     (error: unknown) => {
       signal.throwIfAborted()
       warn(
         err,
-        printable(
-          `${MANAGED_ROOT} may have data folders, but cannot be listed: ${describeError(error)}`,
-        ),
+        `${MANAGED_ROOT} may have data folders, but cannot be listed: ${describeError(error)}`,
       )
       return []
     },

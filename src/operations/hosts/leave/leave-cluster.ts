@@ -7,7 +7,6 @@ import { refuseOldNode } from '../../../connect/nodes/refuse-old-hosts.ts'
 import type { Docker } from '../../../drivers/docker/client.ts'
 import { isDockerError } from '../../../drivers/docker/errors.ts'
 import { CommandError } from '../../../lib/command-error.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import { createProgress } from '../../../lib/terminal/progress.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
 import { findClusterIdentity } from '../../../spec/compose/cluster-name.ts'
@@ -90,7 +89,7 @@ const vacate = async (
   const consequence = describeLeave(plan, nameOfHost(placement, self))
   const interrupts = plan.isLast || plan.moving.length + plan.stopping.length > 0
   if (interrupts || (consequence && isNamed)) await consent(consequence)
-  else if (consequence) warn(context.err, printable(consequence))
+  else if (consequence) warn(context.err, consequence)
   const current = await local.hosts()
   assertNotCutOff(current, commandPrefix(context))
   if (isLastHost(current) !== plan.isLast)

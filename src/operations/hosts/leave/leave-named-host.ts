@@ -10,7 +10,6 @@ import { findHostNode, requireHostNode } from '../../../connect/nodes/find-host.
 import type { Docker } from '../../../drivers/docker/client.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { describeError } from '../../../lib/errors.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
 import { findHostRemoval } from '../../../runtime/volumes/removal-marker.ts'
 import type { HostView } from '../../../views/placement-view.ts'
@@ -63,7 +62,7 @@ export const leaveNamedHost = async (
     )
   } catch (error) {
     context.signal.throwIfAborted()
-    warn(context.err, printable(`${host.name} is still listed: ${describeError(error)}`))
+    warn(context.err, `${host.name} is still listed: ${describeError(error)}`)
     return departure
   }
 }

@@ -3,7 +3,6 @@
 import type { HostClient } from '../../../connect/api/host-client.ts'
 import { isInProject } from '../../../lib/replica-key.ts'
 import { type Advice, formatAdvice } from '../../../lib/steps.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import { createProgress } from '../../../lib/terminal/progress.ts'
 import { listVolumes, nameOfHost } from '../../../views/diagnosis/custody-notes.ts'
 import { isHostReporting } from '../../../views/diagnosis/replica-diagnosis.ts'
@@ -41,7 +40,7 @@ export const awaitRecovery = async (
       if (missing.length < fewest) [fewest, since] = [missing.length, performance.now()]
       const next = missing.find(({ patienceMs }) => performance.now() - since < patienceMs)
       if (!next) return { view, missing }
-      progress.update(printable(`waiting for ${next.subject}`))
+      progress.update(`waiting for ${next.subject}`)
       view = await local.get('/v1/hosts', { watch: view.index, wait: '1000ms' })
     }
   } finally {

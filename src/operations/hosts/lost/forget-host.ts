@@ -5,7 +5,6 @@ import type { HostClient } from '../../../connect/api/host-client.ts'
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { SerfnodeError } from '../../../lib/errors.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
 import { formatHandover, listVolumes } from '../../../views/diagnosis/custody-notes.ts'
 import type { PlacementView } from '../../../views/placement-view.ts'
@@ -134,7 +133,7 @@ const promote = async (
   for (const handover of view.custody?.handovers ?? [])
     if (ids.includes(handover.id) && handover.installed)
       context.out.line(
-        printable(`${listVolumes(handover)}: ${formatHandover(handover, view, wording.serfnode)}`),
+        `${listVolumes(handover)}: ${formatHandover(handover, view, wording.serfnode)}`,
       )
   if (missing.length === 0) return
   throw new CommandError(
@@ -153,8 +152,8 @@ const reportRemoval = async (
 ): Promise<void> => {
   const { err } = context
   const data = describeHostData(placement, lost.id).join(', ')
-  if (data) err.line(printable(`gone with ${name}: ${data}`))
-  err.line(printable(`removed host ${name}`))
+  if (data) err.line(`gone with ${name}: ${data}`)
+  err.line(`removed host ${name}`)
   if (!lost.left)
     err.line(
       `it still has the secret of the cluster; if you no longer trust it: ${wording.serfnode} keys replace-secret`,
@@ -176,7 +175,7 @@ const awaitServices = async (
     const volumes = plan.effects.flatMap(({ data }) => data)
     const copies = await awaitRecovery(local, (each) => listUnprotected(each, volumes), context)
     for (const step of copies.missing)
-      warn(context.err, printable(`still missing: ${describeMissing(step, wording.serfnode)}`))
+      warn(context.err, `still missing: ${describeMissing(step, wording.serfnode)}`)
     await reportRisks(local, context)
   }
   if (missing.length === 0) return

@@ -1,7 +1,6 @@
 // One host's turn. Each step is noted in the host's labels before it is taken, and may be repeated.
 import { isHostReachable } from '../../../connect/engine/host-engines.ts'
 import { CommandError } from '../../../lib/command-error.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import {
   isRebootBegun,
   isRebootLabel,
@@ -136,7 +135,7 @@ const stopWithLastCopies = async ({ id }: HostView, session: RebootSession): Pro
     // This copy takes most changes while the services run, and a failure costs no pause.
     await actions.copyVolumes(id)
     await session.label(id, Object.fromEntries(names.map((name) => [stoppedLabel(name), 'true'])))
-    context.err.line(printable(`stopping ${names.join(', ')}`))
+    context.err.line(`stopping ${names.join(', ')}`)
     await actions.stopReplicas(id, names)
   }
   await actions.copyVolumes(id)
@@ -177,7 +176,7 @@ export const putBack = async (
   if (REBOOT_LABELS.drained in host.labels) await session.actions.updateHost(id, { drained: false })
   const names = listStoppedForReboot(host.labels)
   if (names.length > 0) {
-    session.context.err.line(printable(`starting ${names.join(', ')}`))
+    session.context.err.line(`starting ${names.join(', ')}`)
     await session.actions.startReplicas(id, names, session.timeout)
   }
   // The services need a moment to recover, so `until` stays.

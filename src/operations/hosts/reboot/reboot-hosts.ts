@@ -3,7 +3,6 @@ import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { isHostReachable } from '../../../connect/engine/host-engines.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { shellQuote } from '../../../lib/strings.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import { isRebootBegun, isRebootDone } from '../../../spec/settings/reboot-labels.ts'
 import { describeUnfinishedReboot } from '../../../views/diagnosis/host-faults.ts'
 import type { HostView, PlacementView } from '../../../views/placement-view.ts'
@@ -58,7 +57,7 @@ export const rebootHosts = async (
   const turns = orderTurns(await Promise.all(due.map((host) => planTurn(host, placement, session))))
   const skipped = done.map(({ name }) => `${name} was rebooted by an earlier command`)
   for (const line of [...skipped, ...describeTurns(turns, placement)])
-    (options.dryRun ? out : err).line(printable(line))
+    (options.dryRun ? out : err).line(line)
   // While a host is out of service, no other seems spare. Each drain checks the members again.
   assertHarmless(turns, placement, options.allowOutage || isResumed)
   if (options.dryRun) return
@@ -67,12 +66,12 @@ export const rebootHosts = async (
   if (turns.length > 0)
     await askUnless(options.yes, command, context)(`${names.join(', ')} will be rebooted in turn`)
   for (const [index, turn] of turns.entries()) {
-    err.line(printable(`rebooting ${turn.host.name} (${index + 1} of ${turns.length})`))
+    err.line(`rebooting ${turn.host.name} (${index + 1} of ${turns.length})`)
     await rebootHost(turn, session).catch(async (error: unknown) => {
       await reportState(turn.host, names.slice(index + 1), command, session)
       throw error
     })
-    out.line(printable(`${turn.host.name} is rebooted`))
+    out.line(`${turn.host.name} is rebooted`)
   }
   await actions.rebalance()
   await forgetProgress(session)
@@ -88,7 +87,7 @@ export const cancelReboot = async (
   const begun = (await actions.readView()).hosts.filter(({ labels }) => isRebootBegun(labels))
   for (const host of begun) {
     await putBack(host, session)
-    context.out.line(printable(`${host.name} is back in service`))
+    context.out.line(`${host.name} is back in service`)
   }
   if (begun.length === 0) context.out.line('no host is out of service for a reboot')
   await forgetProgress(session)
@@ -151,7 +150,7 @@ const reportState = async (
     `to go on: ${command}`,
     isOut && `to end the pauses without a reboot: ${commandPrefix(context)} host reboot --cancel`,
   ]
-  for (const line of lines) if (line) context.err.line(printable(line))
+  for (const line of lines) if (line) context.err.line(line)
 }
 
 const forgetProgress = async (session: RebootSession): Promise<void> => {

@@ -1,7 +1,6 @@
 // What the steps of a reboot share: the actions, their waits, and the time without alerts.
 import { CommandError } from '../../../lib/command-error.ts'
 import { describeError } from '../../../lib/errors.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import { createProgress } from '../../../lib/terminal/progress.ts'
 import { pause } from '../../../lib/time.ts'
 import { REBOOT_LABELS } from '../../../spec/settings/reboot-labels.ts'
@@ -67,7 +66,7 @@ export const createRebootSession = (
       const isOver = async (): Promise<boolean> => {
         try {
           awaited = await check(await actions.readView())
-          if (awaited) progress.update(printable(`waiting: ${awaited}`))
+          if (awaited) progress.update(`waiting: ${awaited}`)
         } catch (error) {
           awaited = describeError(error)
         }

@@ -62,7 +62,7 @@ export const confirmVerdicts = async (
     progress.done()
     if (verdict.type === 'refusal') throw verdict.error
     if (verdict.type === 'warning') {
-      warn(context.err, printable(formatAdvice(verdict, commandPrefix(context))))
+      warn(context.err, formatAdvice(verdict, commandPrefix(context)))
       continue
     }
     const answer = await confirm(printable(verdict.text), context)

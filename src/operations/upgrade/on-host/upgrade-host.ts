@@ -6,7 +6,6 @@ import { readNodeIdentity } from '../../../connect/nodes/nodes.ts'
 import type { ContainerInspect, ImageInspect } from '../../../drivers/docker/client.ts'
 import { imageFingerprint } from '../../../drivers/docker/image-fingerprint.ts'
 import { describeError } from '../../../lib/errors.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
 import { deadlineSignal } from '../../../lib/time.ts'
 import { SERFNODE_IMAGE } from '../../base-image/base-image.ts'
@@ -58,7 +57,7 @@ export const upgradeHost = async (
       if (imageName === STAGED_IMAGE) await docker.removeImage(STAGED_IMAGE)
       await removeReplaced(docker, old.Image)
     } catch (error) {
-      warn(err, printable(`an image that is no longer needed stays: ${describeError(error)}`))
+      warn(err, `an image that is no longer needed stays: ${describeError(error)}`)
     }
   })
 }
@@ -83,7 +82,7 @@ const replaceHostNode = async (
     if (before) await confirmReturn(id, before, session)
     await renewRouter()
     const moved = before && listMovedReplicas(before, await clientOf(id).hosts()).join(', ')
-    if (moved) warn(err, printable(`another host has taken over ${moved} meanwhile`))
+    if (moved) warn(err, `another host has taken over ${moved} meanwhile`)
   }
   try {
     const start = () => startSuccessor(docker, old, config)
@@ -92,7 +91,7 @@ const replaceHostNode = async (
   } catch (error) {
     if (before)
       await confirmReturn(old.Id, before, session).catch((cause: unknown) =>
-        warn(err, printable(`the old node is not back either: ${describeError(cause)}`)),
+        warn(err, `the old node is not back either: ${describeError(cause)}`),
       )
     throw error
   }

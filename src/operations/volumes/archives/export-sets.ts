@@ -4,7 +4,6 @@ import type { DockerVolume } from '../../../drivers/docker/client.ts'
 import { inspectVolumeIfExists } from '../../../drivers/docker/inspect.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { isInProject, projectOfKey, toServiceKey } from '../../../lib/replica-key.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
 import { isPlainVolume } from '../../../runtime/volumes/copies/copy-volumes.ts'
 import type {
@@ -64,8 +63,7 @@ export const archiveSets = (
   )
 
 export const warnOfOmissions = (omitted: readonly Omission[], { err }: OperationContext): void => {
-  for (const { service, what } of omitted)
-    warn(err, printable(`${service}: the archive lacks ${what}`))
+  for (const { service, what } of omitted) warn(err, `${service}: the archive lacks ${what}`)
 }
 
 /** That of a removed host is in no set. An archive without it would in time displace the good ones. */

@@ -3,7 +3,6 @@ import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { inspectVolumeIfExists } from '../../../drivers/docker/inspect.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { toServiceKey } from '../../../lib/replica-key.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
 import { isAnonymousVolume } from '../../../runtime/labels.ts'
 import { listVolumeUsers } from '../../../runtime/volumes/copies/copy-volumes.ts'
@@ -40,9 +39,9 @@ export async function* exportVolume(
     const advice = service
       ? `; for all volumes of its service: ${commandPrefix(context)} volume export ${service}`
       : ''
-    warn(err, printable(`the archive lacks ${others.join(', ')}${advice}`))
+    warn(err, `the archive lacks ${others.join(', ')}${advice}`)
   }
-  err.line(printable(`making a consistent copy of ${name} on ${access.name}`))
+  err.line(`making a consistent copy of ${name} on ${access.name}`)
   const id = await access.request('snapshot', { volume: name })
   const [snapshot, ended] = [copyName(name, 'export', id), new AbortController()]
   leaseCopies(access, id, ended.signal)

@@ -4,7 +4,6 @@ import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { inspectVolumeIfExists } from '../../../drivers/docker/inspect.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { describeError } from '../../../lib/errors.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
 import { createCopyVolume } from '../../../runtime/volumes/copies/copy-volumes.ts'
 import { assertReplaceable } from '../../../runtime/volumes/copies/move-volumes.ts'
@@ -68,7 +67,7 @@ export const importFrom = async (
     ? await placeSets(cluster, manifest, options, context)
     : [await placeVolume(cluster, all, options, context)]
   for (const name of targets.flatMap(({ expected }) => expected.earlier))
-    context.err.line(printable(`the set also gets the earlier import ${shortVolumeName(name)}`))
+    context.err.line(`the set also gets the earlier import ${shortVolumeName(name)}`)
   const consequence = await describeReplacement(cluster, all, targets)
   if (consequence) await consent(consequence)
 
@@ -80,7 +79,7 @@ export const importFrom = async (
       fail(error)
     })
     for (const [target, { missing }] of await submitAll(targets, prefix)) {
-      if (missing.length > 0) warn(context.err, printable(describeWait(target, missing, prefix)))
+      if (missing.length > 0) warn(context.err, describeWait(target, missing, prefix))
       else await followTransfer(cluster.local, target.id, context)
     }
   } finally {

@@ -3,7 +3,6 @@ import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { isHostReachable } from '../../../connect/engine/host-engines.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { describeError } from '../../../lib/errors.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
 import { listVolumes } from '../../../views/diagnosis/custody-notes.ts'
 import type { PlacementView } from '../../../views/placement-view.ts'
@@ -25,9 +24,7 @@ export const placeSets = async (
   const project = options.project ?? (await findProjectQuietly({}, context))
   const sets = planRestore(manifest, existing, { ...options, project })
   const { err } = context
-  err.line(
-    printable(`the archive of ${manifest.project} is from ${manifest.created.slice(0, 19)}Z`),
-  )
+  err.line(`the archive of ${manifest.project} is from ${manifest.created.slice(0, 19)}Z`)
   warnOfOmissions(manifest.omitted, context)
   const targets: ImportTarget[] = []
   for (const set of sets) {
@@ -36,13 +33,10 @@ export const placeSets = async (
     const volumes = set.volumes.map(({ name }) => name)
     const kept = current?.volumes.map(({ name }) => name).filter((name) => !volumes.includes(name))
     if (kept?.length && current?.host === host)
-      warn(
-        err,
-        printable(`not replaced, though in the same set: ${listVolumes({ volumes: kept })}`),
-      )
+      warn(err, `not replaced, though in the same set: ${listVolumes({ volumes: kept })}`)
     if (archived.arch !== architectures[host]) {
       const text = `${target.access.name} is no ${archived.arch} machine, and may misread database files in ${listVolumes({ volumes })}`
-      warn(err, printable(text))
+      warn(err, text)
     }
     targets.push(target)
   }

@@ -1,7 +1,6 @@
 // An export that would lack data fails, unless the user has named each omission.
 import { CommandError } from '../../../lib/command-error.ts'
 import { shellQuote } from '../../../lib/strings.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
 import type { UnsavedData } from '../../../spec/service/volume-sets.ts'
 import type { OperationContext } from '../../context.ts'
@@ -15,7 +14,7 @@ export const requireOmissions = (
 ): void => {
   const names = [...new Set(unsaved.map((each) => each.name))]
   for (const idle of without.filter((each) => !names.includes(each)))
-    warn(err, printable(`--without ${idle} names nothing that the archive lacks`))
+    warn(err, `--without ${idle} names nothing that the archive lacks`)
   const unnamed = unsaved.filter((each) => !without.includes(each.name))
   if (unnamed.length === 0) return
   const words = [

@@ -1,5 +1,3 @@
-// Has several hosts copy volumes and paths at one moment, and reads those copies as tar archives.
-import { printable } from '../../../lib/terminal/printable.ts'
 import { toCopiedName } from '../../../spec/service/copied-paths.ts'
 import { copyName } from '../../../spec/service/volume-copies.ts'
 import { listVolumes } from '../../../views/diagnosis/custody-notes.ts'
@@ -36,9 +34,7 @@ export const takeSnapshot = async (
     )
   }
   const copies = [...sources].map(([host, { access, volumes }]) => {
-    context.err.line(
-      printable(`making a consistent copy of ${listVolumes({ volumes })} on ${access.name}`),
-    )
+    context.err.line(`making a consistent copy of ${listVolumes({ volumes })} on ${access.name}`)
     leaseCopies(access, id, signal)
     const peers = [...sources.keys()].filter((other) => other !== host)
     return access.connect(signal).post('/v1/volumes/snapshot-set', { id, volumes, peers })

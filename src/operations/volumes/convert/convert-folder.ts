@@ -2,7 +2,6 @@
 
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../../lib/command-error.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
 import {
   type FolderConversion,
@@ -35,7 +34,7 @@ export const convertFolder = async (
   const name = options.name ?? earlier[0]?.key
   const done = earlier.find(({ phase, key }) => phase === 'done' && key === name)
   const staleness = done && (await explainStaleness(cluster, done))
-  if (staleness) context.err.line(printable(staleness))
+  if (staleness) context.err.line(staleness)
   const { conversion, isEmpty } =
     done && !staleness
       ? { conversion: done, isEmpty: false }
@@ -57,7 +56,7 @@ export const convertFolder = async (
         ]
       : []),
   ]
-  for (const line of lines) context.out.line(printable(line))
+  for (const line of lines) context.out.line(line)
 }
 
 /** Lets services mount the folder again. */
@@ -76,7 +75,7 @@ export const cancelConversion = async (
       `${folderName(folder)} lacks all that was written to ${volume} since the conversion`,
     )
   await cluster.local.post('/v1/volumes/cancel-conversion', { volume })
-  context.out.line(printable(`services may mount ${folderName(folder)} again; no data was deleted`))
+  context.out.line(`services may mount ${folderName(folder)} again; no data was deleted`)
 }
 
 const openFolder = async (options: ConvertOptions, context: StreamingContext) => {
@@ -112,7 +111,7 @@ const copyToVolume = async (
     ({ subpath }) => subpath || [],
   )
   const { isEmpty } = await checkFolder(access, source, parts, context.signal)
-  for (const warning of warnings) warn(context.err, printable(warning))
+  for (const warning of warnings) warn(context.err, warning)
   await consent(
     `${source} on ${access.name} will be copied to the volume ${volume}, and ${listServices(conversion)} stopped until you run ${commandPrefix(context)} up with that volume`,
   )

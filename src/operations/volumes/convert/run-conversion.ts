@@ -4,7 +4,6 @@ import { createHostClient, type HostClient } from '../../../connect/api/host-cli
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { describeError } from '../../../lib/errors.ts'
-import { printable } from '../../../lib/terminal/printable.ts'
 import { createProgress, type Progress } from '../../../lib/terminal/progress.ts'
 import { deadlineSignal } from '../../../lib/time.ts'
 import {
@@ -59,8 +58,7 @@ const untilInstalled = async (node: HostClient, id: string, progress: Progress):
     if (handover?.installed) return
     const error = conversion?.error ?? handover?.error
     if (error) throw new CommandError('failed', error, { steps: handover?.steps })
-    if (conversion)
-      progress.update(printable(`${folderName(conversion)}: ${describePhase(conversion)}`))
+    if (conversion) progress.update(`${folderName(conversion)}: ${describePhase(conversion)}`)
   }
   throw new CommandError('failed', 'gave up waiting for the volume')
 }
