@@ -27,10 +27,7 @@ test(`every node loads at most ${MAX_MODULES} modules, and no scheduler, templat
     [...loaded].filter((file) => ON_DEMAND.test(file)),
     [],
   )
-  // Of a library, the bundler keeps only the modules that are used.
-  const [{ inputs = {} } = {}] = Object.values(metafile.outputs)
-  const { length } = [...loaded].filter(
-    (file) => !file.includes('es-toolkit') || inputs[file]?.bytesInOutput,
-  )
+  // Of es-toolkit, the bundler keeps only the few functions that are used.
+  const { length } = [...loaded].filter((file) => !/es-toolkit\/dist\/(?!index)/.test(file))
   assert.ok(length > 100 && length <= MAX_MODULES, `${length} modules`)
 })

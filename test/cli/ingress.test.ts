@@ -29,11 +29,10 @@ test('ingress and ps show each URL, the cause of a failure, and a proxy that doe
   assert.deepEqual(JSON.parse(await host.succeed('ingress --json')), ingress)
 })
 
-test('ingress tells a cluster without routes from a node that cannot know', async (t) => {
+test('ingress lists nothing in a cluster without routes', async (t) => {
   const host = await openHost(t, {})
   assert.deepEqual(JSON.parse(await host.succeed('ingress --json')), { urls: [], proxies: [] })
   await host.refuses('ingress root', /no URL has a certificate of the local authority/)
-  await (await openHost(t, { hosts: [hostView('h1')] })).refuses('ingress', /too old for ingress/)
 })
 
 test('ingress root prints only the certificate', async (t) => {

@@ -112,7 +112,7 @@ test('compose wait takes no project down whose replicas on other hosts it cannot
 test('ps says that replicas are missing while the node of its host starts, or is stopped', async (t) => {
   const host = createStockedHost(t)
   Object.assign(host.docker, { readText: async () => undefined, logs: async function* () {} })
-  await host.run('web', { [LABEL.image]: '1' })
+  await host.run('web', { [LABEL.image]: '1.18.0' })
   assert.doesNotMatch(await host.succeed('ps'), /left out/)
   const node = await host.startNode()
   assert.match(await host.succeed('ps'), /left out: the node of this host is starting/)

@@ -80,7 +80,7 @@ export const createStockedHost = (t: TestContext, composeFile?: string) => {
     startNode: (labels: Record<string, string> = {}, isStopped = false) =>
       engine.run(
         'serfnode-host',
-        { [LABEL.image]: '1', ...labels },
+        { [LABEL.image]: '1.18.0', ...labels },
         { Env: ['SERFNODE_HOST=1'], isStopped },
       ),
     /** What a successful command removes. */

@@ -19,7 +19,7 @@ import { connectHostEngine } from '../../src/connect/engine/host-engines.ts'
 import type { Docker } from '../../src/drivers/docker/client.ts'
 
 const echoPath: RequestListener = ({ url }, response) =>
-  response.end(JSON.stringify({ index: 'i', self: url }))
+  response.end(JSON.stringify({ index: 'i', self: url, hosts: [] }))
 
 const startNode = (t: TestContext, handle = echoPath, patienceS = 20) => {
   const folder = mkdtempSync(join(tmpdir(), 'bridge-'))

@@ -12,7 +12,7 @@ export const container = (change: Partial<ContainerSummary>): ContainerSummary =
   Created: 1,
   State: 'running',
   Status: 'Up',
-  Labels: { 'io.serfnode.image': '1.0.0' },
+  Labels: { 'io.serfnode.image': '1.18.0' },
   Ports: [],
   Mounts: [],
   HostConfig: {},

@@ -8,7 +8,7 @@ import { LABEL } from '../../src/runtime/labels.ts'
 const engineWith = (...ids: string[]) =>
   ({
     listContainers: async () =>
-      ids.map((Id) => ({ Id, Labels: { [LABEL.image]: '1' }, Command: '' })),
+      ids.map((Id) => ({ Id, Labels: { [LABEL.image]: '1.18.0' }, Command: '' })),
     inspectContainer: async (Id: string) => {
       if (Id === 'busy') throw new DockerError('timeout', 'inspect container busy: no answer')
       return { Id, Config: { Env: ['SERFNODE_HOST=1'] }, State: { Running: Id === 'running' } }

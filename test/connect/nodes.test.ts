@@ -113,7 +113,7 @@ test('a command line is forwarded into a node without its --node', () => {
 
 describe('the nodes of an engine', () => {
   test('exclude children, helpers, the CLI in a container, and build steps', () => {
-    const image = { 'io.serfnode.image': '1' }
+    const image = { 'io.serfnode.image': '1.18.0' }
     assert.equal(isNode(container({})), true)
     assert.equal(isNode(container({ Command: '/usr/lib/serfnode/entry ps' })), false)
     assert.equal(isNode(container({ Command: '' })), true, 'as Podman shows a node')

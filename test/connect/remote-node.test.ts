@@ -179,7 +179,7 @@ describe('a command with --node', () => {
         State: 'running',
         Image: 'x',
         Created: 1,
-        Labels: { 'io.serfnode.image': '1' },
+        Labels: { 'io.serfnode.image': '1.18.0' },
         Command: '/usr/lib/serfnode/entry',
       },
     ]

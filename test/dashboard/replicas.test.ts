@@ -35,7 +35,6 @@ describe('the dashboard agrees with ps', () => {
       [
         'ok: shop/web.1 is running',
         'ok: shop/cache.1 is running',
-        'ok: shop/api.1 is running',
         'down: shop/worker.1 is in a crash-loop',
         'busy: shop/search.1 is starting',
         'warn: shop/cron.1 is unknown',

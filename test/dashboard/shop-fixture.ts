@@ -1,5 +1,5 @@
 import type { TaskStatus } from '../../src/spec/task/status.ts'
-import type { StandbyView } from '../../src/views/custody-view.ts'
+import type { CopyView, StandbyView } from '../../src/views/custody-view.ts'
 import type { HostView, ReplicaView } from '../../src/views/placement-view.ts'
 import type { AutoscalerView, JobView } from '../../src/views/policy-views.ts'
 import type { ServiceView } from '../../src/views/service-view.ts'
@@ -89,6 +89,7 @@ export const createShop = () => {
   const replicas = [replica('web', 1, 'h1', 2), replica('web', 2, 'h2', 1), dbReplica]
   const services = [service('web', { needs: ['db'] }), db, backup]
   const standbys: StandbyView[] = []
+  const copies: CopyView[] = []
   return {
     h3,
     db,
@@ -104,13 +105,15 @@ export const createShop = () => {
       notices: [],
       jobs: [job],
       autoscalers: [autoscaler],
-      custody: { moves: [], handovers: [], standbys },
+      custody: { moves: [], handovers: [], standbys, copies },
     },
     /** They are in the state of `db`, and all of them get a standby copy on h2. */
     addDatabases: (...names: string[]): void => {
       services.push(...names.map((name) => service(name)))
       replicas.push(...names.map((name) => ({ ...dbReplica, service: name })))
       standbys.push(...['db', ...names].map(standbyOf))
+      for (const { id, volumes, services, from, to = '', copy } of standbys)
+        copies.push({ id, volumes, services, from, to, state: 'standby', taken: copy?.taken })
     },
     loseH3: (): void => {
       Object.assign(h3, { state: 'gone' })

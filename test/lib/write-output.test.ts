@@ -12,6 +12,7 @@ import { isRoot } from '../support/sandbox.ts'
 
 /** `write DEST [fail|interrupt]` writes the file `source`, and may stop after half of it. */
 const PROGRAM = `import { readFileSync } from 'node:fs'
+import { writeOutput } from './src/lib/write-output.ts'
 const [destination, fault] = process.argv.slice(2)
 const [bytes, interrupt] = [readFileSync('source'), new AbortController()]
 async function* chunks() {

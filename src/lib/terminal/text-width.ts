@@ -1,13 +1,19 @@
-import measure from 'fast-string-truncated-width'
+import { takeWhile } from 'es-toolkit'
+import stringWidth from 'fast-string-width'
 import { wrapAnsi } from 'fast-wrap-ansi'
 
 /** The number of terminal columns that `text` takes. */
-export const displayWidth = (text: string): number => measure(text).width
+export const displayWidth = (text: string): number => stringWidth(text)
 
 /** Shortens `text` to `limit` columns, ending in an ellipsis. */
 export const truncate = (text: string, limit: number, ellipsis = '…'): string => {
-  const { index, ellipsed } = measure(text, { limit, ellipsis })
-  return text.slice(0, index) + (ellipsed ? ellipsis : '')
+  if (stringWidth(text) <= limit) return text
+  let room = limit - ellipsis.length
+  const kept = takeWhile([...text], (char) => {
+    room -= stringWidth(char)
+    return room >= 0
+  })
+  return limit > 0 ? kept.join('') + ellipsis : ''
 }
 
 const reverse = (text: string): string => [...text].reverse().join('')
@@ -18,7 +24,7 @@ export const truncateStart = (text: string, limit: number, ellipsis?: string): s
 
 /** Like `truncate`, but keeps the end too: names often differ only there. */
 export const truncateMiddle = (text: string, limit: number): string => {
-  if (displayWidth(text) <= limit || limit < 5) return truncate(text, limit)
+  if (stringWidth(text) <= limit || limit < 5) return truncate(text, limit)
   const end = Math.floor((limit - 1) / 2)
   return truncate(text, limit - end) + truncateStart(text, end, '')
 }

@@ -67,7 +67,7 @@ export const addHosts = async (
         companions,
         onAdded: machine === all.at(-1) ? conclude : undefined,
       }
-      context.out.print(await addMachine(machine, addition, context))
+      context.out.line(await addMachine(machine, addition, context))
     }
     await addInTurn({ all }, add, context)
   })

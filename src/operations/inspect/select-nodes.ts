@@ -12,6 +12,7 @@ import {
   resolveNode,
   selectRunningNode,
 } from '../../connect/nodes/nodes.ts'
+import { refuseOldNode } from '../../connect/nodes/refuse-old-hosts.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { readFileIfExists } from '../../lib/files.ts'
@@ -116,6 +117,7 @@ export const findHostOutage = async (
   const phase = nodes.find(({ role }) => role === HOST_ROLE)?.phase
   if (phase) return `the node of this host is ${phase}`
   const node = await findHostNode(await context.docker())
+  refuseOldNode(node)
   if (!node) return undefined
   const outage = findNodeOutage(node) ?? { text: 'the node of this host is starting' }
   return formatAdvice(outage, commandPrefix(context))

@@ -9,7 +9,7 @@ import { pause } from '../../lib/time.ts'
 import { INGRESS_PROJECT } from '../../spec/ingress/system-project.ts'
 import type { CertificateView, IngressView, ProxyView, UrlView } from '../../views/ingress-view.ts'
 import { formatList, formatUtc } from '../../views/text/format.ts'
-import { describeProxy, formatCertificate } from '../../views/text/url-texts.ts'
+import { describeProxy, formatCertificate, formatOrderFailure } from '../../views/text/url-texts.ts'
 import type { OperationContext } from '../context.ts'
 
 export const URL_LIMITS = {
@@ -170,6 +170,7 @@ const describeOrder = (certificate: CertificateView, prefix: string) => {
   const { failure } = certificate
   const see = `see: ${prefix} ingress`
   if (!failure) return see
+  if (!failure.retry) return formatOrderFailure(certificate, prefix)
   if (failure.retry === 'running') return `a new order is under way; ${see}`
   return `no new order before ${formatUtc(failure.next_attempt)}, to stay within the authority's limits; the hosts make it by themselves; for the earlier failure, ${see}`
 }

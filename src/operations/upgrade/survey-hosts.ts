@@ -52,7 +52,7 @@ export const surveyStoppedHost = async (
   const names = [...new Set(nodes.map(originalName))]
   if (names.length > 1)
     throw new CommandError('conflict', `this host has several nodes: ${names.join(', ')}`, {
-      hint: 'keep the one that ran last, and remove the others with docker rm; their state is in a volume',
+      hint: 'keep the one that ran last, and remove the others on that host with docker rm; their state is in a volume',
     })
   const { Name: name } = await docker.info()
   const installation = await readInstallation(docker, name)

@@ -26,7 +26,7 @@ export const isOldHost = (host: { engineLabels: Record<string, string> } | undef
 export const describeOldHosts = (names: readonly string[]): Required<Advice> => ({
   text: `the Serfnode on ${names.join(', ')} is older than ${VERSION_FLOOR}, and cannot work beside this one`,
   steps: [
-    { text: 'on every host that old, run', command: 'docker stop serfnode-host' },
+    { text: 'run on that host, and on every other as old', command: 'docker stop serfnode-host' },
     { text: 'then for each', command: 'serfnode -H ssh://USER@HOST upgrade', is_local: true },
   ],
 })

@@ -2,13 +2,12 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { readHostRoster } from '../../../src/agent/cluster/secret/host-roster.ts'
 import { updateHostSpec } from '../../../src/scheduler/host-spec.ts'
-import { capabilityLabels } from '../../../src/spec/versions/capabilities.ts'
 import { spec } from '../../runtime/replicas/fixtures.ts'
 import { createSimulation } from '../../scheduler/simulation.ts'
 
 const start = (older?: string) => {
   const sim = createSimulation(3, 1)
-  for (const host of sim.hosts) if (host.id !== older) host.engineLabels = capabilityLabels()
+  if (older) sim.host(older).engineLabels = {}
   sim.up('h1', { web: spec({ replicas: 3 }) })
   sim.run(5_000)
   return { sim, read: () => readHostRoster(sim.host('h1').table.records()) }

@@ -44,7 +44,7 @@ describe('serfnode gc', () => {
       await docker.createContainer(name, {
         Image: 'serfnode',
         Env: ['SERFNODE_HOST=1'],
-        Labels: { [LABEL.image]: '1' },
+        Labels: { [LABEL.image]: '1.18.0' },
       })
       await docker.createContainer('db', { Image: 'db', Labels: { [LABEL.replica]: 'shop/db/1' } })
       const volume = volumeAt('db', '/data') ?? ''

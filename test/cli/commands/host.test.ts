@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { parseSshAddress } from '../../../src/cli/commands/cluster/host-add.ts'
-import { NodeError } from '../../../src/connect/api/node-error.ts'
 import type { Docker } from '../../../src/drivers/docker/client.ts'
 import { fakeBridge } from '../../connect/fake-bridge.ts'
 import { container, fakeEngine, id } from '../../connect/fake-engine.ts'
@@ -14,6 +13,7 @@ const host = (name: string, state: string) => ({
   id: `id-${name}`,
   name,
   member: `host-${name}.000001`,
+  version: '1.18.0',
   state,
   labels: {},
   replicas: 0,
@@ -62,13 +62,10 @@ const run = async (...argv: string[]) => {
       Id: id('a'),
       Name: '/serfnode-host',
       State: { Running: true },
-      Config: { Env: ['SERFNODE_HOST=1'], Labels: { 'io.serfnode.image': '1.6.0' } },
+      Config: { Env: ['SERFNODE_HOST=1'], Labels: { 'io.serfnode.image': '1.18.0' } },
     }),
     version: async () => ({}),
     execStream: fakeBridge(({ method, path, body }) => {
-      // As a node of 1.0.0 answers.
-      if (path === '/v1/settings')
-        throw new NodeError({ status: 404, code: 'no-route', detail: '' })
       if (method === 'POST') posts.push(`${path} ${body}`)
       return RESPONSES[path.replace(/\?.*/, '')]
     }),
@@ -82,22 +79,17 @@ describe('serfnode host', () => {
     assert.equal(code, 0)
     assert.match(
       stdout,
-      /^HOST +STATE +REPLICAS +VERSION +ADDRESS\nh1 +drained +0 +1.6.0 +-\nh2 +unreachable .*\nh3 +unreachable .*\nh4 +node-stopped /,
+      /^HOST +STATE +REPLICAS +VERSION +ADDRESS\nh1 +drained +0 +1.18.0 +-\nh2 +unreachable .*\nh3 +unreachable .*\nh4 +node-stopped /,
     )
   })
 
   test('ls --json prints the hosts as the API has them, with the version and address that are known', async () => {
     assert.deepEqual(JSON.parse((await run('host', 'ls', '--json')).stdout), [
-      { ...HOSTS[0], version: '1.6.0' },
+      HOSTS[0],
       HOSTS[1],
       HOSTS[2],
       { ...HOSTS[3], address: '192.0.2.4' },
     ])
-  })
-
-  test('the advice to upgrade an old host keeps the engine of the command', async () => {
-    const { stderr } = await run('-H', 'unix:///h1.sock', 'host', 'settings')
-    assert.match(stderr, /update h1 with: serfnode -H unix:\/\/\/h1.sock upgrade h1$/m)
   })
 
   const operations: [current: string, older: string, post: string][] = [

@@ -136,10 +136,10 @@ describe('the names for completion', () => {
     container(letter, `${name}_app`, {
       'io.serfnode.child': name,
       'io.serfnode.owner': id('a'),
-      'io.serfnode.image': '1',
+      'io.serfnode.image': '1.18.0',
     })
   const containers = [
-    container('a', 'web1', { 'io.serfnode.image': '1' }),
+    container('a', 'web1', { 'io.serfnode.image': '1.18.0' }),
     container('b', 'mine', {}),
     child('c', 'app'),
     child('d', '$(touch /tmp/x)'),

@@ -80,7 +80,7 @@ describe('log lines', () => {
   test('are prefixed with their source, in at most a third of the terminal', () => {
     const render = (columns?: number): string[] => {
       const lines: string[] = []
-      const out = { ...plain, columns, line: (text = '') => lines.push(text) } as never
+      const out = { ...plain, columns, print: (text = '') => lines.push(text) } as never
       const printer = createLogPrinter({ out, err: out }, {}, false)
       const sources = [
         { containerId: '1', node: 'web-123456' },

@@ -20,8 +20,6 @@ describe('the table of replicas', () => {
       '    migrate to succeed',
       'shop/cache.1   redis:7       1        running     0         10m  h1    -',
       '    pending update to release 2: waits for migrate to succeed',
-      'shop/api.1     shop-api      -        running     -         -    h1    -',
-      '    pending update: waits for migrate to succeed',
       'shop/worker.1  shop-worker   2        crash-loop  17        4s   h1    -',
       '    crashed 17 times, last 4s ago: exited with code 3: "queue is gone"',
       'shop/search.1  shop-search   1        starting    0         2s   h1    -',
@@ -42,15 +40,7 @@ describe('the table of replicas', () => {
     assert.equal(header?.join(' '), 'REPLICA IMAGE RELEASE STATE RESTARTS AGE HOST PORTS NOTE')
     assert.deepEqual(
       rows.map((fields) => `${fields[3]} ${fields[6]}`),
-      [
-        'running h1',
-        'running h1',
-        'running h1',
-        'crash-loop h1',
-        'starting h1',
-        'unknown h1',
-        'unknown h2',
-      ],
+      ['running h1', 'running h1', 'crash-loop h1', 'starting h1', 'unknown h1', 'unknown h2'],
     )
   })
 })

@@ -80,21 +80,6 @@ describe('stayJoined', () => {
     assert.deepEqual(waits, [3_000, 5_000, 30_000, 30_000, 30_000])
   })
 
-  test('does not join a member that has hidden its service, since it may be leaving', async () => {
-    let tags: Record<string, string> = { service: '10.0.0.2' }
-    const hidden = deferred()
-    const { joined } = await runRounds(3, {
-      members: () => [member(1), { ...member(2), tags }],
-      changes: async function* () {
-        yield
-        tags = {}
-        hidden.resolve()
-      },
-      seeds: () => hidden.promise.then(seeds),
-    })
-    assert.deepEqual(joined, [])
-  })
-
   test('does not join a member that is stopping without ever having had a service', async () => {
     const members = () => [member(1), { ...member(2), tags: { stopping: '1' } }]
     const { joined } = await runRounds(3, { members, seeds })

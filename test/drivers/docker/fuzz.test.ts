@@ -60,13 +60,13 @@ describe('what an engine sends', () => {
       }),
     ))
 
-  test('as protobuf is decoded or throws RangeError', () =>
+  test('as protobuf is decoded or refused', () =>
     fuzz({ runs: 2_000, outcomes: PARSED_OR_REFUSED }, (random) => {
       try {
         getMap(readFields(mutateBytes(MESSAGE, random)), 2)
         return 'accepted'
       } catch (error) {
-        if (error instanceof RangeError) return 'refused'
+        if (/truncated|Unimplemented type|varint/.test(String(error))) return 'refused'
         throw error
       }
     }))

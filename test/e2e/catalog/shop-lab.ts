@@ -15,6 +15,7 @@ const on = (host: string) => ({ placement: { constraints: [`node.hostname == ${h
 export const RECORD =
   '#!/bin/sh\r\nwhile read -r id host reason; do echo "heard $SERF_EVENT $id $host as $(id -u)"; done\r\n'
 export const ONCE = `import type { Handlers } from 'serfnode'
+import { prefix } from './_shared.ts'
 export default {
   async '*'({ type, subjects }, node) {
     const { length } = await node.replicas()

@@ -12,6 +12,7 @@ import { IMAGE } from '../../support/images.ts'
 import { inside } from '../../support/inside.ts'
 
 const MODULE = `import type { Handlers } from 'serfnode'
+import { shout } from './_shout.ts'
 
 export default {
   'query:shout': (event) => shout(event.text),

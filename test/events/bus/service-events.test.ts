@@ -59,7 +59,6 @@ describe('the events of a replica', () => {
       [{ health: 'starting' }, 'started'],
     ],
     'a host that was only out of sight': [[{ health: 'unknown' }], [{}]],
-    'a host whose node was replaced': [[{ health: 'starting' }], [{}]],
     'a failover, also by way of no host': [
       [{ health: 'unknown' }],
       [{ health: 'waiting', host: undefined }],

@@ -38,10 +38,7 @@ describe('an existing router', () => {
     assert.deepEqual(await actions({ version: 'old' }), ['remove'])
   })
 
-  test('of a released version is kept while it runs', async () => {
-    for (const version of ['1', '2']) {
-      assert.deepEqual(await actions({ version }), [])
-      assert.deepEqual(await actions({ version, Running: false }), ['remove'])
-    }
+  test('of an earlier version is replaced', async () => {
+    assert.deepEqual(await actions({ version: '2' }), ['remove'])
   })
 })

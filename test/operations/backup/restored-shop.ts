@@ -153,6 +153,7 @@ export const recordLines = (signal = new AbortController().signal) => {
   const lines: string[] = []
   const err = {
     line: (text: string) => void lines.push(text),
+    print: (text: string) => void lines.push(text),
     paint: (_: unknown, text: string) => text,
   }
   return { lines, context: { err, signal, engine: {} } as never }

@@ -28,6 +28,7 @@ const plan = async (files: Readonly<Record<string, string>>, dockerfile?: string
 }
 
 const MODULE = `import type { Handlers } from 'serfnode'
+import { words } from './_words.ts'
 export default { 'user:a'(event) { console.log(words, event.text) } } satisfies Handlers
 `
 

@@ -13,7 +13,11 @@ const awaitDropping = async (...dropped: number[]): Promise<string> => {
     return { self: 'h1', members: [] }
   }
   const lines: string[] = []
-  const err = { line: (text: string) => lines.push(text), paint: (_: string, text: string) => text }
+  const err = {
+    line: (text: string) => lines.push(text),
+    print: (text: string) => lines.push(text),
+    paint: (_: string, text: string) => text,
+  }
   await awaitJoined(
     {
       added: { hosts: answer, get: answer } as unknown as HostClient,

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, type TestContext, test } from 'node:test'
+import { withWriter } from '../../../src/lib/terminal/screen.ts'
 import { downProject } from '../../../src/operations/down/down-project.ts'
 import { resolveDownProject, toDownTarget } from '../../../src/operations/down/down-target.ts'
 import { createCopyVolume } from '../../../src/runtime/volumes/copies/copy-volumes.ts'
@@ -22,7 +23,7 @@ const down = async (t: TestContext, typed: string | undefined, flags = {}, clust
   const write = (text: string) => {
     shown += text
   }
-  const context = { ...base, err: { ...base.err, write, line: (text = '') => write(`${text}\n`) } }
+  const context = { ...base, err: withWriter(base.err, write) }
   const options = { services: [], volumes: true, ...flags }
   const project = await resolveDownProject(options, context)
   const target = await toDownTarget(project, options, 'all', context)

@@ -61,7 +61,7 @@ const HOSTS = {
     const host = await stockLastProject(t)
     await host.run(
       'serfnode-host',
-      { [LABEL.image]: '1', [LABEL.byUp]: '1' },
+      { [LABEL.image]: '1.18.0', [LABEL.byUp]: '1' },
       { Env: ['SERFNODE_HOST=1'], Volumes: { '/serfnode': {} }, mounts: ['serfnode-host:/state'] },
     )
     return withNetworks(host)

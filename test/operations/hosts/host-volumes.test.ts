@@ -101,35 +101,23 @@ describe('host rm', () => {
     assert.match(await host.succeed('host rm h1 --yes'), /^gone with h1: shop_data /m)
   })
 
-  for (const [title, abilities, question] of [
-    [
-      'says that a service with a copy will wait',
-      capabilities,
-      /shop\/db has a copy, and will wait/,
-    ],
-    [
-      'says to promote first beside an older host',
-      [],
-      /db will start elsewhere with empty volumes; .*first run: serfnode promote shop\/db/,
-    ],
-  ] as const)
-    test(title, async (t) => {
-      const host = await stockLostHost(t, [data], { copies: [{ ...copy, services: ['shop/db'] }] })
-      Object.assign(host.placement, {
-        hosts: [hostView('h1', { state: 'gone' }), hostView('h2', { capabilities: abilities })],
-        replicas: [
-          {
-            project: 'shop',
-            service: 'db',
-            number: 1,
-            host: 'h1',
-            stuck: 'waits for h1',
-            unfit: {},
-          },
-        ],
-      })
-      await host.refuses('host rm h1', question)
+  test('says that a service with a copy will wait', async (t) => {
+    const host = await stockLostHost(t, [data], { copies: [{ ...copy, services: ['shop/db'] }] })
+    Object.assign(host.placement, {
+      hosts: [hostView('h1', { state: 'gone' }), hostView('h2', { capabilities })],
+      replicas: [
+        {
+          project: 'shop',
+          service: 'db',
+          number: 1,
+          host: 'h1',
+          stuck: 'waits for h1',
+          unfit: {},
+        },
+      ],
     })
+    await host.refuses('host rm h1', /shop\/db has a copy, and will wait/)
+  })
 
   test('tells replaced data that still has its name from the current data', async (t) => {
     const handovers = [{ ...transfer, installed: true, kept: [{ host: 'h1', name: 'shop_data' }] }]

@@ -149,7 +149,7 @@ describe('the sweep of leave', () => {
 
   test("keeps the journal of a take-over, the router, and the helpers of a user's node", async () => {
     const { docker, run, removedBy, oneOff, killed } = createStockedEngine()
-    await run('node', { [LABEL.image]: '1' })
+    await run('node', { [LABEL.image]: '1.18.0' })
     for (const purpose of [TAKE_OVER_HELPER, 'router', 'lock', 'copy'])
       await run(purpose, helper(purpose), { isStopped: true })
     await run('orphan', helper('relay', { [LABEL.owner]: 'gone' }), { isStopped: true })
@@ -162,7 +162,7 @@ describe('the sweep of leave', () => {
   test("removes a node's kind of helper if no node is left, whatever else runs", async () => {
     const { docker, run, removedBy } = createStockedEngine()
     await run('mine')
-    await run('cli', helper('cli', { [LABEL.image]: '1' }))
+    await run('cli', helper('cli', { [LABEL.image]: '1.18.0' }))
     await run('lock', helper('lock'))
     assert.deepEqual(await removedBy(() => sweepHost(docker)), ['lock'])
   })
@@ -196,7 +196,7 @@ describe('the report of leave', () => {
   test('warns of containers and state that still have the secret', async (t) => {
     const { docker, node, run, inspect, said } = await openMachine(t)
     await docker.stopContainer(node, { timeoutS: 1 })
-    await run('cli', { [LABEL.image]: '1', [LABEL.helper]: 'cli' })
+    await run('cli', { [LABEL.image]: '1.18.0', [LABEL.helper]: 'cli' })
     await run('mine', {}, { mounts: ['other:/a', 'state:/b'] })
     await inspect()
     assert.match(said.splice(0).join('\n'), /^warning: containers .* secret: serfnode-host$/)

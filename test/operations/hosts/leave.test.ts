@@ -140,7 +140,7 @@ describe('leave', () => {
     const host = createStockedHost(t)
     await host.run(
       'node',
-      { [LABEL.image]: '1' },
+      { [LABEL.image]: '1.18.0' },
       { Env: ['SERFNODE_HOST=1'], mounts: ['state:/var/lib/serfnode'] },
     )
     await host.oneOff('shop/web')

@@ -1,6 +1,8 @@
 // Two stocked hosts of the cluster `shop`, for `leave`.
+
 import type { TestContext } from 'node:test'
 import { saveCluster } from '../../../src/connect/clusters/cluster-store.ts'
+import { withWriter } from '../../../src/lib/terminal/screen.ts'
 import { createStockedCluster } from '../../cli/stocked-cluster.ts'
 import { hostsWith, LEFT } from './placements.ts'
 
@@ -29,7 +31,7 @@ export const openCluster = async (t: TestContext) => {
   const consent = async (question: string) => void questions.push(question)
   const context = () => {
     const plain = h1.context()
-    const screen = { ...plain.err, line: (line = '') => void said.push(line) }
+    const screen = withWriter(plain.err, (text) => said.push(text.trimEnd()))
     return { ...plain, out: screen, err: screen }
   }
   const remember = (...ids: string[]) =>

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { ContainerInspect, Docker, ImageInspect } from '../../../src/drivers/docker/client.ts'
-import { createProgress } from '../../../src/lib/terminal/progress.ts'
-import { createScreen } from '../../../src/lib/terminal/screen.ts'
 import { VERSION } from '../../../src/lib/version.ts'
 import { deploy } from '../../../src/operations/deploy/deploy.ts'
-import { ensureHostNode, HOST_ENV } from '../../../src/operations/hosts/host-node.ts'
+import { HOST_ENV, observeHostNode } from '../../../src/operations/hosts/host-node.ts'
 import { assertNoDowngrade } from '../../../src/operations/replace-node/assert-no-downgrade.ts'
+import { warnOfOtherVersions } from '../../../src/operations/up/guards/versions.ts'
 import { isUpgradeFor } from '../../../src/operations/upgrade/plan-upgrade.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
 import { container } from '../../connect/fake-engine.ts'
+import { listWarnings } from '../up/verdicts.ts'
 
 const imageOf = (version: string, Id = version) =>
   ({
@@ -36,12 +36,13 @@ const engineWith = ({ node, image }: { node?: string; image?: string }) =>
 describe("a host's node", () => {
   test('that is newer than the command is kept with a warning, whichever image the engine has', async () => {
     for (const images of [{}, { image: '1.0.0' }, { image: VERSION }]) {
-      const lines: string[] = []
-      const err = createScreen({ write: (text: string) => lines.push(text) } as never, {})
       const docker = engineWith({ node: '99.0.0', ...images })
-      const node = await ensureHostNode(docker, { err, env: {} } as never, createProgress(err))
-      assert.equal(node.Image, '99.0.0')
-      assert.match(lines.join(''), /^warning: .*the host stays at 99\.0\.0/)
+      const node = await observeHostNode(docker, await docker.listContainers(), {
+        env: {},
+      } as never)
+      assert.equal(node.isUpgradeDue, false)
+      const verdicts = warnOfOtherVersions({ node, cluster: { self: '', hosts: [] } })
+      assert.match(listWarnings(verdicts).join(), /the host stays at 99\.0\.0/)
     }
   })
 

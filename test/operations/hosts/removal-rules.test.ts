@@ -204,7 +204,6 @@ describe('the text of host rm', () => {
     const copy = transfer()
     assert.match(word({ type: 'empty' }), /empty volumes, once a host fits$/)
     assert.match(word({ type: 'empty', services: ['shop/web'] }), /empty volumes$/)
-    assert.match(word({ type: 'empty', copy }), /instead, first run: s promote shop\/db$/)
     assert.match(word({ type: 'pinned' }, 'new'), /unless the new host fits it/)
     assert.match(word({ type: 'promote', copy, afterRemoval: true }), /h1 is removed first/)
     assert.match(word({ type: 'promote', copy, afterRemoval: true }, 'new'), /h1 is replaced first/)

@@ -37,7 +37,6 @@ describe('the removal of a host', () => {
       { replicas: [db, { ...db, number: 2, host: 'h2', stuck: 'has data' }] },
       [DRAIN, LEAVE],
     ],
-    ['an older host', { hosts: [hostView('h1')] }, [DRAIN]],
     ['a host that is shut out', { excluded: 'removed' }, []],
   ] as const
   for (const [kind, placement, posts] of kinds) {
@@ -53,7 +52,7 @@ describe('the removal of a host', () => {
     const old = await host.startNode({}, true)
     await backUpNode(host.docker, old, 'serfnode-host')
     await host.startNode()
-    await host.run('serfnode-host_before_mine', { [LABEL.image]: '1' })
+    await host.run('serfnode-host_before_mine', { [LABEL.image]: '1.18.0' })
     await drainAndRemoveHost(host.docker, host.context())
     assert.deepEqual(host.containers(), ['serfnode-host_before_mine'])
   })

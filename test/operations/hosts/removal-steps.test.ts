@@ -14,7 +14,7 @@ import {
 import { LABEL } from '../../../src/runtime/labels.ts'
 import { markHostRemoval } from '../../../src/runtime/volumes/removal-marker.ts'
 import { INGRESS_PROJECT } from '../../../src/spec/ingress/system-project.ts'
-import { createStockedCluster, currentHost, olderHost } from '../../cli/stocked-cluster.ts'
+import { createStockedCluster, currentHost } from '../../cli/stocked-cluster.ts'
 import { installFakeSsh } from './fake-ssh.ts'
 import {
   GONE,
@@ -210,9 +210,6 @@ describe('the node of a host without an app', () => {
     const kinds = async () => (await list())?.map((each) => each.split(' (')[0]).join(', ')
     const own = 'shared values, converted volume shop_data, unfinished conversion'
     assert.equal(await kinds(), `${own}, certificates, settings`)
-    view['hosts'] = [olderHost('h1', '1.0.0')]
-    routes['/v1/settings'] = () => Promise.reject(Object.assign(new Error(), { code: 'no-route' }))
-    assert.equal(await kinds(), own)
   })
 })
 
@@ -229,7 +226,7 @@ describe('the removal of what a host has created', () => {
     await docker.removeContainer(node, { force: true })
     const id = await run(
       'node',
-      { [LABEL.image]: '1' },
+      { [LABEL.image]: '1.18.0' },
       { Volumes: { '/serfnode': {}, '/mine': {} } },
     )
     const remove = async () => removeHost(docker, await docker.inspectContainer(id), context())
@@ -240,7 +237,7 @@ describe('the removal of what a host has created', () => {
     const { docker, node, run, volumes, context } = (await createStockedCluster(t)).h1
     await docker.removeContainer(node, { force: true })
     const mounts = ['mine:/mine', 'state:/var/lib/serfnode']
-    const id = await run('node', { [LABEL.image]: '1' }, { mounts })
+    const id = await run('node', { [LABEL.image]: '1.18.0' }, { mounts })
     await uninstallHost(docker, await docker.inspectContainer(id), context())
     assert.deepEqual(volumes(), ['mine'])
   })

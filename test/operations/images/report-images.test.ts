@@ -17,7 +17,7 @@ const pull = async (ids: Record<string, string>, answer = async () => {}, andThe
     return answer()
   }
   const err = {
-    line: (text: string) => seen.warnings.push(text),
+    print: (text: string) => seen.warnings.push(text),
     paint: (_: string, text: string) => text,
   }
   const context = { err, signal: new AbortController().signal } as never
@@ -45,9 +45,7 @@ describe('a pull', () => {
     assert.deepEqual((await pull({ mine: 'new' })).reports, [{ ...report, is_new: false }])
   })
 
-  test('succeeds through an older node, and warns if the report fails otherwise', async () => {
-    const older = await pull({}, refusing('no-route'))
-    assert.deepEqual([older.error, older.warnings], [undefined, []])
+  test('warns if the report fails', async () => {
     const { error, warnings } = await pull({}, refusing('internal'))
     assert.equal(error, undefined)
     assert.match(`${warnings}`, /will not remove/)

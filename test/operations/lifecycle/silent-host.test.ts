@@ -14,7 +14,7 @@ const select = async () => {
   const docker = { listContainers: () => Promise.reject(new Error('no answer')) }
   const engines = [{ docker, host: 'h2', hostId: 'h2', isLocal: false }]
   const context = {
-    err: { line: () => {}, paint: (_: string, text: string) => text },
+    err: { line: () => {}, print: () => {}, paint: (_: string, text: string) => text },
     signal: new AbortController().signal,
   }
   const control = createReplicaControl({ placement, engines } as never, context as never)

@@ -66,7 +66,7 @@ test("--previous does not show another project's namesake, and refuses what it c
   await refuses('logs --previous --node h1', /does not go with --node/)
 })
 
-test('a host that is older or sends nonsense is named once, and the others are read', async () => {
+test('a host that refuses or sends nonsense is named once, and the others are read', async () => {
   const { signal } = new AbortController()
   const host = (name: string, status: number, body: object) => ({
     name,
@@ -85,10 +85,7 @@ test('a host that is older or sends nonsense is named once, and the others are r
   const reader = createPreviousLogReader(hosts, (note) => notes.push(note))
   await reader.query({})
   assert.equal((await reader.query({})).length, 1)
-  assert.match(
-    notes.sort().join('\n'),
-    /^h2 .* until it is upgraded.*\n.*h3 are left out: .*format$/,
-  )
+  assert.match(notes.sort().join('\n'), /^.*h2 are left out: .*\n.*h3 are left out: .*format$/)
 })
 
 test('the lines of a failure come from a failed container of its latest release', () => {

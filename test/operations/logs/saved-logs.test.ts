@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
+import { withWriter } from '../../../src/lib/terminal/screen.ts'
 import { deleteSavedLogs, openPreviousLogs } from '../../../src/operations/logs/previous-logs.ts'
 import { createStockedCluster } from '../../cli/stocked-cluster.ts'
 import { previousLog } from '../../runtime/logs/previous-log.ts'
@@ -16,7 +17,7 @@ const openHosts = async (t: TestContext) => {
   const warnings: string[] = []
   const open = (signal = h1.context().signal) => {
     const context = h1.context()
-    const err = { ...context.err, line: (line = '') => void warnings.push(line) }
+    const err = withWriter(context.err, (text) => warnings.push(text.trimEnd()))
     return openPreviousLogs(engines, { ...context, err, signal })
   }
   return { ...h1, ...cluster, asked, warnings, open }
@@ -61,13 +62,12 @@ test("a release is named among its own service's, and only if its number is ambi
   assert.deepEqual(names, [undefined, undefined])
 })
 
-test('the deletion of saved logs fails with its node, unless that is too old to have any', async (t) => {
+test('the deletion of saved logs fails with its node', async (t) => {
   const { docker, routes, context } = await openHosts(t)
   const deleteWith = (code: string) => {
     routes['/v1/previous-logs/delete'] = () =>
       Promise.reject(Object.assign(new Error('refused'), { code }))
     return deleteSavedLogs(docker, { project: 'shop', services: undefined }, context().signal)
   }
-  await deleteWith('no-route')
   await assert.rejects(deleteWith('conflict'), /refused/)
 })

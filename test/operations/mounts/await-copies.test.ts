@@ -54,7 +54,7 @@ const run = async (situation: Situation): Promise<string[]> => {
     [{ project: 'shop', name: 'web', mounts } as unknown as ServiceView],
     { specs, host: { hosts: async () => cluster } as unknown as HostClient },
     {
-      err: { line, paint: (_: string, text: string) => text },
+      err: { line, print: line, paint: (_: string, text: string) => text },
       signal,
       engine: {},
     } as OperationContext,

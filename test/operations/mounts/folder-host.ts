@@ -168,7 +168,7 @@ export const createFolderHost = async (t: TestContext, id: string) => {
       binds.map(({ source, target }) => [target, openSync(at(source), 'r')]),
     )
   }
-  await engine.run('serfnode-host', { [LABEL.image]: '1' }, { Env: ['SERFNODE_HOST=1'] })
+  await engine.run('serfnode-host', { [LABEL.image]: '1.18.0' }, { Env: ['SERFNODE_HOST=1'] })
 
   return {
     id,

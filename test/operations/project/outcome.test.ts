@@ -96,7 +96,7 @@ test('a service that is ready between its crashes is reported as in a crash loop
   const worker = view('worker', { replicas: web.replicas.map((each) => ({ ...each, crash_loop })) })
   const lines: string[] = []
   const err = {
-    line: (text: string) => lines.push(text),
+    print: (text: string) => lines.push(text),
     paint: (_: unknown, text: string) => text,
   }
   warnOfCrashLoops([web, worker], err as unknown as Screen, 'serfnode')

@@ -199,13 +199,13 @@ describe('undoing a deploy', () => {
     for (const id of ['2@h2', 'cccccc']) assert.ok(requireRelease('web', releases, id).is_current)
   })
 
-  test('is refused without a project, with flags that do not fit, and on an older node', async (t) => {
+  test('is refused without a project, and with flags that do not fit', async (t) => {
     const host = createStockedHost(t)
     await host.startNode()
     await host.refuses('rollback', /name the project with -p/)
     await host.refuses('rollback -p shop --to 1', /--to needs exactly one service/)
     await host.refuses('rollback web --deploy 1', /--deploy takes no service/)
-    await host.refuses('rollback -p shop -y', /rolls back only services that you name/)
+    await host.refuses('rollback -p shop -y', /shop is not deployed/)
     assert.deepEqual(host.posts, [])
   })
 })

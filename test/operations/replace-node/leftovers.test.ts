@@ -2,13 +2,13 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { DockerError } from '../../../src/drivers/docker/errors.ts'
 import { ensureNode } from '../../../src/operations/deploy/ensure-node.ts'
-import { restoreNode } from '../../../src/operations/replace-node/backup-node.ts'
+import { backUpNode, restoreNode } from '../../../src/operations/replace-node/backup-node.ts'
 import { withRecoveredNode } from '../../../src/operations/replace-node/recover-node.ts'
 import { createNodeSession } from '../../../src/operations/replace-node/session.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
 import { createNodeEngine, type NodeEngine } from './node-engine.ts'
 
-const NODE = { [LABEL.image]: '1.2.0' }
+const NODE = { [LABEL.image]: '1.18.0' }
 const DEPLOYED = { ...NODE, [LABEL.deployed]: 'hash' }
 
 const recover = async ({ execute }: NodeEngine): Promise<void> => {
@@ -22,6 +22,13 @@ const recover = async ({ execute }: NodeEngine): Promise<void> => {
   assert.ifError(error)
 }
 
+/** Resolves to its name. */
+const stockBackup = async ({ docker, run }: NodeEngine): Promise<string> => {
+  const id = await run('web', DEPLOYED, { isStopped: true })
+  await backUpNode(docker, id, 'web')
+  return (await docker.inspectContainer(id)).Name.slice(1)
+}
+
 describe('the recovery of a node', () => {
   const neighbours = [
     ['keeps a running node whose name ends like a backup', 'web_before', DEPLOYED, false, []],
@@ -30,13 +37,7 @@ describe('the recovery of a node', () => {
     ['keeps a node NAME_new that up has not started', 'web_new', DEPLOYED, true, []],
     ['keeps a node NAME_old that up has not started', 'web_old', DEPLOYED, true, []],
     ['keeps the backup of another node', 'web2_before', DEPLOYED, true, []],
-    [
-      'removes a backup of 1.2.0 whose successor works, but not its data',
-      'web_before',
-      DEPLOYED,
-      true,
-      ['web_before'],
-    ],
+    ['keeps a stopped node whose name ends like a backup', 'web_before', DEPLOYED, true, []],
   ] as const
   for (const [title, name, labels, isStopped, removed] of neighbours) {
     test(title, async () => {
@@ -55,24 +56,24 @@ describe('the recovery of a node', () => {
 
   test('keeps the data of a successor that no longer starts', async () => {
     const engine = createNodeEngine('hosts')
-    await engine.run('web_before', DEPLOYED, { isStopped: true })
+    const backup = await stockBackup(engine)
     engine.state.build = 'exits'
     const { Id } = await engine.docker.createContainer('web', {
       Image: 'web',
       Volumes: { '/data': {} },
     })
     await engine.docker.startContainer(Id)
-    assert.deepEqual(await engine.removedBy(() => recover(engine)), ['web_before'])
+    assert.deepEqual(await engine.removedBy(() => recover(engine)), [backup])
   })
 
   test('keeps a successor that cannot be checked because the engine fails', async (t) => {
     const engine = createNodeEngine('hosts')
-    await engine.run('web_before', DEPLOYED, { isStopped: true })
+    const backup = await stockBackup(engine)
     await engine.run('web', DEPLOYED)
     const refuse = () => Promise.reject(new DockerError('denied', 'not allowed'))
     t.mock.method(engine.docker, 'readText', refuse, { times: 1 })
     await assert.rejects(recover(engine), /not allowed/)
-    assert.deepEqual(engine.containers(), ['web', 'web_before'])
+    assert.deepEqual(engine.containers(), ['web', backup])
   })
 
   test('keeps a successor whose backup was removed meanwhile', async () => {
@@ -84,21 +85,22 @@ describe('the recovery of a node', () => {
 
   test("by deploy does not take a user's node for a successor", async () => {
     const engine = createNodeEngine('hosts')
-    await engine.run('web_before', DEPLOYED, { isStopped: true })
+    const backup = await stockBackup(engine)
     await engine.run('web', NODE)
     const deployment = { node: { name: 'web', image: 'web' } } as never
     const { error } = await engine.execute((docker, context) =>
       ensureNode(deployment, createNodeSession(docker, 60_000, context)),
     )
     assert.match(String(error), /was not created by deploy/)
-    assert.deepEqual(engine.containers(), ['web', 'web_before'])
+    assert.deepEqual(engine.containers(), ['web', backup])
   })
 
-  test('restores a backup of 1.2.0 that has no successor, with its children', async () => {
+  test('restores a backup that has no successor, with its children', async () => {
     const engine = createNodeEngine('hosts')
-    const owner = await engine.run('web_before', DEPLOYED, { isStopped: true })
-    for (const name of ['db_app_web_before', 'mq_app_web'])
-      await engine.run(name, { [LABEL.owner]: owner, [LABEL.child]: name })
+    const owner = await engine.run('web', DEPLOYED, { isStopped: true })
+    await engine.run('db_app_web', { [LABEL.owner]: owner, [LABEL.child]: 'db' })
+    await backUpNode(engine.docker, owner, 'web')
+    await engine.run('mq_app_web', { [LABEL.owner]: owner, [LABEL.child]: 'mq' })
     await recover(engine)
     assert.deepEqual(engine.containers(), ['db_app_web', 'mq_app_web', 'web'])
   })

@@ -54,7 +54,7 @@ export const createNodeEngine = (reach: 'engine' | 'hosts') => {
     const rivals = (await runningNodes()).filter(({ Id }) => Id !== id)
     if (nodes.get(id)?.build === 'mute' || rivals.length > 0)
       throw new DockerError('closed', 'no address')
-    return { self: 'h1', hosts: [{ id: 'h1', state: 'up' }], replicas: [] }
+    return { self: 'h1', hosts: [{ id: 'h1', state: 'up', version: '1.18.0' }], replicas: [] }
   }
 
   const docker = {
@@ -68,21 +68,20 @@ export const createNodeEngine = (reach: 'engine' | 'hosts') => {
       RootFS: { Layers: [state.build] },
       Config: { Env: [], Labels: { [LABEL.image]: NEW_VERSION } },
     }),
+    tagImage: async () => {},
+    statPath: async () => undefined,
     listNetworks: async () => [{ Id: 'serfnode' }],
     inspectNetwork: async () => ({
       IPAM: { Config: [{ Subnet: '172.30.0.0/16' }] },
       Labels: { [LABEL.helper]: 'network' },
     }),
-    disconnectNetwork: async (_: string, id: string) => {
-      nodes.get(id)!.isConnected = false
-    },
     createContainer: async (name: string, body: ContainerCreate) => {
       const Mounts = (body.HostConfig?.Binds ?? [])
         .map((bind) => bind.split(':'))
         .flatMap(([Source = '', Target = '']) =>
           Source.startsWith('/') ? [] : { Type: 'volume' as const, Source, Target },
         )
-      const Labels: Record<string, string> = { [LABEL.image]: '1.0.0', ...body.Labels }
+      const Labels: Record<string, string> = { [LABEL.image]: '1.18.0', ...body.Labels }
       const config = { ...body, Labels, HostConfig: { ...body.HostConfig, Mounts } }
       const created = await base.createContainer(name || `unnamed${Math.random()}`, config)
       if (!(LABEL.helper in Labels))

@@ -5,7 +5,7 @@ import { backUpNode } from '../../../src/operations/replace-node/backup-node.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
 import { createStockedHost } from '../../cli/stocked-host.ts'
 
-const NODE = { [LABEL.image]: '1' }
+const NODE = { [LABEL.image]: '1.18.0' }
 
 /** The node `web` and its child are set aside, as is the node `web2`. */
 const stockBackups = async (t: TestContext) => {
@@ -44,18 +44,17 @@ describe('after a replacement was killed', () => {
   test('the removal of a deployed node takes only the backups that deploy has made', async (t) => {
     const host = await stockBackups(t)
     const id = await host.run('web', { ...NODE, [LABEL.deployed]: 'hash' })
-    const backup = await host.observe('web_before')
-    assert.deepEqual(await listDeployedVersions(host.docker, 'web'), [backup.id, id])
+    await backUpNode(host.docker, id, 'web')
+    const next = await host.run('web', { ...NODE, [LABEL.deployed]: 'hash' })
+    assert.deepEqual(await listDeployedVersions(host.docker, 'web'), [id, next])
   })
 
-  for (const suffix of ['_before_ID', '_new', '_old']) {
-    test(`down leaves no serfnode-host${suffix} on an idle host`, async (t) => {
-      const host = createStockedHost(t, 'name: shop\nservices: {db: {image: postgres}}')
-      const id = await host.startNode({ [LABEL.byUp]: '1' }, true)
-      await host.docker.renameContainer(id, `serfnode-host${suffix.replace('ID', id.slice(0, 12))}`)
-      await host.startNode({ [LABEL.byUp]: '1' })
-      await host.succeed('down')
-      assert.deepEqual(host.containers(), [])
-    })
-  }
+  test('down leaves no backup on an idle host', async (t) => {
+    const host = createStockedHost(t, 'name: shop\nservices: {db: {image: postgres}}')
+    const id = await host.startNode({ [LABEL.byUp]: '1' }, true)
+    await host.docker.renameContainer(id, `serfnode-host_before_${id.slice(0, 12)}`)
+    await host.startNode({ [LABEL.byUp]: '1' })
+    await host.succeed('down')
+    assert.deepEqual(host.containers(), [])
+  })
 })

@@ -7,8 +7,13 @@ import { encodeToken } from '../../../src/cluster/secret/token.ts'
 import type { CommandError } from '../../../src/lib/command-error.ts'
 import { createProgress } from '../../../src/lib/terminal/progress.ts'
 import { deployHost } from '../../../src/operations/deploy/deploy-host.ts'
-import { ensureHostNode, HOST_ENV, HOST_NODE } from '../../../src/operations/hosts/host-node.ts'
+import { HOST_ENV, HOST_NODE, observeHostNode } from '../../../src/operations/hosts/host-node.ts'
 import { launchNode } from '../../../src/operations/run-node/launch-node.ts'
+import { NO_CLUSTER, type Preparation } from '../../../src/operations/up/observe.ts'
+import { planPreparation, planReturn } from '../../../src/operations/up/prepare-steps.ts'
+import { runSteps } from '../../../src/operations/up/step.ts'
+import { upgradeHost } from '../../../src/operations/upgrade/on-host/upgrade-host.ts'
+import { recoverGateway, surveyStoppedHost } from '../../../src/operations/upgrade/survey-hosts.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
 import {
   type Build,
@@ -21,8 +26,17 @@ import {
 const peer = encodeToken({ ...newSecret(), seeds: [{ address: '192.0.2.2:7946' }] })
 const OPTIONS = { restart: 'no', timeout: 60_000 }
 
-const up: Command = (docker, context) =>
-  ensureHostNode(docker, context, createProgress(context.err))
+/** The steps of `up` that concern the node. */
+const up: Command = async (docker, given) => {
+  const context = { ...given, docker: async () => docker }
+  const node = await observeHostNode(docker, await docker.listContainers({ all: true }), context)
+  const cluster = node.container || node.needsStart ? {} : NO_CLUSTER
+  const observed = { node, cluster } as never
+  const steps = [...planReturn(observed, {}), ...planPreparation(observed, context)]
+  const state = { docker, progress: createProgress(context.err) } as Preparation
+  await runSteps({ steps, state }, context, 'images')
+  await state.connection
+}
 const hostAdd: Command = (docker, context) =>
   deployHost(
     { docker, host: { at: 'ssh://h2', run: async () => 0 } as never },
@@ -36,10 +50,9 @@ const runReplace: Command = (_, context) =>
     () => {},
   )
 
-const UP = { command: up, name: HOST_NODE, reach: 'engine' } as const
+const UP = { command: up, name: HOST_NODE, reach: 'hosts' } as const
 const SCENARIOS = {
-  'up on a single host': UP,
-  'up in a cluster': { ...UP, reach: 'hosts' },
+  up: UP,
   'host add': { command: hostAdd, name: HOST_NODE, reach: 'hosts' },
   'run --replace': { command: runReplace, name: 'web', reach: 'hosts' },
 } as const
@@ -173,7 +186,7 @@ test('host add refuses a machine whose host node has another name', async () => 
   const engine = createNodeEngine('hosts')
   await engine.run(
     `${HOST_NODE}_before`,
-    { [LABEL.image]: '1.0.0' },
+    { [LABEL.image]: '1.18.0' },
     { Env: HOST_ENV, isStopped: true },
   )
   assert.match(String((await engine.execute(hostAdd)).error), /is already a host/)
@@ -183,13 +196,6 @@ describe('up', () => {
   test('asks the engine three times if the node is current', async () => {
     const { calls } = await succeed(await outdated(UP, 'old'), up)
     assert.deepEqual(calls.sort(), ['inspectContainer', 'inspectImage', 'listContainers'])
-  })
-
-  test('does not interrupt the old node of a single host if the new one exits', async () => {
-    const engine = await outdated(UP, 'exits')
-    const before = await engine.docker.inspectContainer(HOST_NODE)
-    await engine.execute(up)
-    assert.deepEqual(await engine.docker.inspectContainer(HOST_NODE), before)
   })
 
   test('gives the address back to the old node if the new one does not take it', async (t) => {
@@ -234,33 +240,70 @@ describe('up', () => {
   })
 })
 
-describe('what an interrupted up of 1.2.0 has left', { concurrency: true }, () => {
-  const leftovers: Record<string, string>[] = [
-    { '': 'running', _new: 'created' },
-    { '': 'running', _new: 'running' },
-    { '': 'exited', _new: 'running' },
-    { '': 'exited', _new: 'broken' },
-    { _new: 'running' },
-    { _old: 'running' },
-    { '': 'exited', _old: 'running', _new: 'created' },
-  ]
-  for (const states of leftovers) {
-    const prepare = async () => {
-      const engine = createNodeEngine('engine')
-      for (const [suffix, state] of Object.entries(states)) {
-        engine.state.build = state === 'broken' ? 'exits' : 'old'
-        const config = { Image: 'serfnode', Env: HOST_ENV, Labels: { [LABEL.byUp]: '1' } }
-        const { Id } = await engine.docker.createContainer(`${HOST_NODE}${suffix}`, config)
-        if (state !== 'created') await engine.docker.startContainer(Id)
-        if (state === 'exited') await engine.docker.stopContainer(Id, { timeoutS: 1 })
-      }
-      engine.state.build = 'new'
-      return engine
-    }
-    test(`is recovered, also after another kill: ${JSON.stringify(states)}`, () =>
-      atEachCall('kill', up, prepare, async (engine) => {
-        await succeed(engine, up)
-        assert.deepEqual(await engine.describeNodes(), [`${HOST_NODE} new running`])
-      }))
+describe('upgrade of a stopped node below the floor', { concurrency: true }, () => {
+  const upgrade: Command = async (_, context) => {
+    await recoverGateway(context)
+    await upgradeHost({ imageName: 'serfnode', renewsRouter: false }, context)
   }
+  const stopped = async (build: Build) => {
+    const engine = createNodeEngine('hosts')
+    const Labels = { [LABEL.image]: '1.9.4' }
+    const id = await engine.docker.createContainer(HOST_NODE, {
+      Image: 'serfnode',
+      Env: HOST_ENV,
+      Labels,
+    })
+    engine.state.build = build
+    return { ...engine, id: id.Id }
+  }
+
+  test('finishes when repeated after a kill at any call, and never starts the old node', () =>
+    atEachCall(
+      'kill',
+      upgrade,
+      () => stopped('new'),
+      async (engine) => {
+        assert.ok(!(await engine.describeNodes()).some((node) => node.endsWith('old running')))
+        await succeed(engine, upgrade)
+        assert.deepEqual(await engine.describeNodes(), [`${HOST_NODE} new running`])
+      },
+    ))
+
+  test('leaves it stopped if the new one exits, also after a kill', () =>
+    atEachCall(
+      'kill',
+      upgrade,
+      () => stopped('exits'),
+      async (engine) => {
+        const { error, stderr } = await engine.execute(upgrade)
+        assert.match(`${error}${stderr}`, /exited with code.*is back, and stays stopped/s)
+        assert.match(String(await engine.describeNodes()), /^serfnode-host old (created|exited)$/)
+      },
+    ))
+
+  test('is refused beside a second node, and for one that runs or is new enough', async () => {
+    const engine = await stopped('old')
+    const survey = async () => {
+      let found: unknown
+      const { error } = await engine.execute(async (_, context) => {
+        found = await surveyStoppedHost(context)
+      })
+      return error ?? found
+    }
+    const Labels = { [LABEL.image]: '1.1.0' }
+    await engine.docker.createContainer(`${HOST_NODE}_new`, {
+      Image: 'serfnode',
+      Env: HOST_ENV,
+      Labels,
+    })
+    assert.match(String(await survey()), /several nodes: .*serfnode-host_new/)
+    await engine.docker.startContainer(engine.id)
+    assert.equal(await survey(), undefined)
+  })
+
+  test('is what up advises, which does not start it', async () => {
+    const engine = await stopped('new')
+    assert.match(String((await engine.execute(up)).error), /older than 1\.18\.0/)
+    assert.deepEqual(await engine.describeNodes(), [`${HOST_NODE} old created`])
+  })
 })

@@ -60,10 +60,7 @@ describe('the routes of a node', () => {
     const ingress = { routes: { web: [ROUTE] } }
     await assert.rejects(actions.up('shop', {}, { ingress }), /services in this request/)
     const { networking: _, ...legacy } = await specOf('shop')
-    await assert.rejects(
-      actions.up('shop', { web: legacy }, { ingress }),
-      /too old for Compose networks/,
-    )
+    await assert.rejects(actions.up('shop', { web: legacy }, { ingress }), /has no Compose network/)
     assert.equal(table.index(), before)
   })
 

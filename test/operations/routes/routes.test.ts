@@ -5,9 +5,8 @@ import { LETS_ENCRYPT } from '../../../src/scheduler/ingress/certificates.ts'
 import { readRoutes } from '../../../src/scheduler/ingress/routes.ts'
 import { getRecord, putRecord } from '../../../src/scheduler/records/define-record.ts'
 import { orderFailureCodec } from '../../../src/scheduler/records/kinds.ts'
-import { hostView } from '../../cli/stocked-host.ts'
 import { HASHES, issue } from '../../spec/ingress/secrets.ts'
-import { CAPABILITIES, openRoutedHost, routed, SECRETS } from './routed-host.ts'
+import { openRoutedHost, routed, SECRETS } from './routed-host.ts'
 
 const FILES = 'secrets: { users: { file: users }, tls: { file: tls.pem } }\n'
 const DNS = 'x-serfnode: { acme_dns: { provider: hetzner, environment: [TOKEN] } }\n'
@@ -52,17 +51,11 @@ describe('up with routes', () => {
     assert.equal(requestedFor(), table.now())
   })
 
-  test('stores the resolvers of acme_dns, unless a host would ignore them', async (t) => {
-    const { up, refuses, host, table, actions } = await openRoutedHost(t)
+  test('stores the resolvers of acme_dns', async (t) => {
+    const { up, table, actions } = await openRoutedHost(t)
     const file = (keys = '') =>
       `${routed('web', 'a.org')}x-serfnode: { acme_dns: { provider: hetzner${keys} } }\n`
-    const current = hostView('h1', { capabilities: CAPABILITIES })
-    const capabilities = CAPABILITIES.filter((name) => name !== 'acme-resolvers')
-    host.placement['hosts'] = [current, hostView('h2', { capabilities })]
-    await refuses(file(', resolvers: 192.0.2.1'), /resolvers, but the Serfnode on h2 is too old/)
-    host.placement['hosts'] = [hostView('h1', { capabilities })]
     await up(file())
-    host.placement['hosts'] = [current]
     assert.match(await up(file(', resolvers: 192.0.2.1')), /will change .*resolvers 192.0.2.1/)
     assert.deepEqual(readAcmeDns(table, 'shop')?.resolvers, ['192.0.2.1'])
     const history = (await actions.deploys('shop')).flatMap(({ settings }) => settings)

@@ -192,7 +192,7 @@ describe('the gossip port', () => {
       Id: 's',
       Names: ['/s'],
       State: 'exited',
-      Labels: { 'io.serfnode.image': '1' },
+      Labels: { 'io.serfnode.image': '1.18.0' },
       Ports: [],
     }
     const docker = {

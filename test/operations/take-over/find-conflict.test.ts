@@ -61,7 +61,7 @@ test('a running container of Compose refuses commands, whatever its profile', as
 
 test('a node that Compose has started refuses a command that is not about nodes', async (t) => {
   const host = createStockedHost(t, FILE)
-  await host.run('shop-db-1', { ...composeLabels('shop/db/1'), [LABEL.image]: '1' })
+  await host.run('shop-db-1', { ...composeLabels('shop/db/1'), [LABEL.image]: '1.18.0' })
   assert.equal(await findConflict(host, { names: [] }), REFUSAL)
 })
 

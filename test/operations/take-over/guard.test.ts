@@ -64,7 +64,7 @@ test('a container is not of Compose just because Compose has built its image', a
 
 test('a node that Compose has started can be stopped', async (t) => {
   const host = createStockedHost(t, FILE)
-  await host.run('shop-db-1', { ...composeLabels('shop/db/1'), [LABEL.image]: '1' })
+  await host.run('shop-db-1', { ...composeLabels('shop/db/1'), [LABEL.image]: '1.18.0' })
   host.docker.readText = async () => undefined
   assert.deepEqual(await host.stops('stop shop-db-1 --time 1'), ['shop-db-1'])
 })

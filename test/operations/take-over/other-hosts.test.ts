@@ -49,7 +49,10 @@ const createCluster = async (t: TestContext) => {
     const err = createScreen({ write: (text: string) => (output += text) } as never, {})
     const context = { ...base, err }
     const { host, cluster } = isAlone
-      ? { host: createHostClient(local.docker, '', base.signal), cluster: NO_CLUSTER }
+      ? {
+          host: { ...createHostClient(local.docker, '', base.signal), services: async () => [] },
+          cluster: NO_CLUSTER,
+        }
       : {
           host: createHostClient(local.docker, node, base.signal),
           cluster: local.placement as PlacementView,

@@ -3,7 +3,6 @@ import { type TestContext, test } from 'node:test'
 import { DockerError } from '../../../src/drivers/docker/errors.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
 import { findLeftoverVolumes } from '../../../src/runtime/volumes/leftover-volumes.ts'
-import { hostView } from '../../cli/stocked-host.ts'
 import { printing } from '../../runtime/stocked-engine.ts'
 import { createComposeSite, specOf } from './compose-site.ts'
 
@@ -183,17 +182,6 @@ test('the placement is asked for again until the node has seen the markers', asy
   const previews = [['shop/db/1'], []]
   site.answer(PREVIEW, () => ({ services: [], data_elsewhere: previews.shift() ?? assert.fail() }))
   assert.equal((await site.takeOver()).result, 'deployed')
-})
-
-test('with a node that has no preview, a replica on another host is noticed afterwards', async (t) => {
-  const site = await createComposeSite(t)
-  const before = await site.snapshot()
-  site.placement['hosts'] = [hostView('h1')]
-  site.placement['replicas'] = [{ project: 'shop', service: 'db', number: 1, host: 'h2' }]
-  const { error } = await site.takeOver()
-  assert.match(String(error), /without its volumes/)
-  assert.ok(!site.requests.includes(PREVIEW))
-  await site.assertGivenBack(before)
 })
 
 test('a replica without data may run on another host', async (t) => {

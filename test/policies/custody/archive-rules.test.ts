@@ -78,11 +78,9 @@ describe('the plan of an import', () => {
       assert.throws(() => plan(withGlobalAgent(view), 'own'), /mode: global/)
   })
 
-  test('is refused beside an older host, on a removed one, and for new data on a drained one', async () => {
+  test('is refused on a removed host, and for new data on a drained one', async () => {
     const [h1, h2] = await viewsOf({ db: withData() })
-    const { hosts, hostSpecs } = h1.state
-    const outdated = withState(h1, { hosts: changing(hosts, 'h2', { engineLabels: {} }) })
-    assert.throws(() => plan(outdated), /h2 is too old/)
+    const { hostSpecs } = h1.state
     const withSpec = (spec: object) => withState(h1, { hostSpecs: changing(hostSpecs, 'h1', spec) })
     assert.throws(() => plan(withSpec({ removed: {} })), /was removed from its cluster/)
     assert.throws(() => plan(withSpec({ isDrained: true }), 'new'), /h1 is drained/)

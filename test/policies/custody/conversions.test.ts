@@ -218,10 +218,6 @@ describe('a conversion', () => {
       /blog\/app of another project/,
     ],
     'a project that is down': [down, /no deployed service of shop mounts it/],
-    'an older host': [
-      (sim) => Object.assign(sim.host('h2'), { engineLabels: {}, wakeAt: 0 }),
-      /h2 is too old/,
-    ],
   }
   for (const [what, [prepare, reason]] of Object.entries(REFUSALS))
     test(`is refused for ${what}`, async () => {

@@ -5,6 +5,7 @@ import { KILL_MARGIN_MS } from '../../../src/scheduler/kill-deadlines.ts'
 import { volumeKey } from '../../../src/scheduler/state.ts'
 import { job } from '../../scheduler/job-fixtures.ts'
 import { STOP_MS } from '../../scheduler/simulated-host.ts'
+import { engineLabelsOf } from '../../support/host-versions.ts'
 import {
   type CustodySimulation,
   FAILOVER,
@@ -33,6 +34,15 @@ describe('automatic failover', () => {
       end()
       assert.deepEqual([await sim.settle(), sim.starts.length], ['h2', 2])
     })
+
+  test('waits for a host below the floor, whose service may go on without its node', async () => {
+    const sim = await deploy()
+    Object.assign(sim.host('h1'), { engineLabels: engineLabelsOf('1.9.4'), wakeAt: 0 })
+    await sim.run(2_000)
+    sim.inject('power cut', 'h1')
+    await assertNone(sim)
+    assert.equal(sim.host('h2').view?.liveness.get('h1'), 'down')
+  })
 
   test('does not follow reboots that are each shorter than its delay', async () => {
     const sim = await deploy()

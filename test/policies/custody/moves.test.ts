@@ -214,7 +214,6 @@ describe('after a move', () => {
 describe('a move is refused', () => {
   for (const [what, service, facts, reason] of [
     ['to another processor type', db, { arch: 'arm64' }, /h2 is an arm64 machine/],
-    ['with an older host', db, { engineLabels: {} }, /h2 is too old/],
     [
       'against a constraint',
       withData(['data'], {}, { constraints: pinnedTo('h1').placement.constraints }),

@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { describeError } from '../../../src/lib/errors.ts'
-import { capabilityLabels } from '../../../src/spec/versions/capabilities.ts'
 import { IMAGE_WITH_VOLUME } from '../../scheduler/simulated-mounts.ts'
 import {
   app,
@@ -151,7 +150,6 @@ describe("after following the advice, a service survives its host's death", () =
       { memory: 1e8 },
       { memory: 1e9 },
     ],
-    ['old-host h2', app({}), { engineLabels: {} }, { engineLabels: capabilityLabels() }],
   ] as const)
     test(`for ${cause}`, async () => {
       const sim = await openCluster(2)

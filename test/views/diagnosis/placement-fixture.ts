@@ -62,8 +62,6 @@ export const PLACEMENT: PlacementView = {
       pending: released('redis:7', 2),
       status: status({ waiting_for: ['migrate to succeed'] }),
     }),
-    // As a host of an older release reports the first.
-    replica('api', { image: 'shop-api', status: WAITING }),
     replica('worker', {
       ...released('shop-worker', 2),
       status: status({

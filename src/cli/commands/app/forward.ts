@@ -40,7 +40,7 @@ export const forward = defineCommand<ProjectOptions & { service: string; port: s
         hint: 'run this command on your own machine, or on the host',
       })
     }
-    context.out.print(await forwardPort({ ...options, ports }, context))
+    context.out.line(await forwardPort({ ...options, ports }, context))
     context.err.line(
       `This address leads to port ${ports.remote} of ${options.service}. Press Ctrl-C to close it.`,
     )

@@ -3,7 +3,9 @@ import { X509Certificate } from 'node:crypto'
 import { renderANSI } from 'uqr'
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { resolveEngineAddress } from '../../../connect/engine/connect.ts'
+import { findHostNode } from '../../../connect/nodes/find-host.ts'
 import { findNodes, selectRunningNode } from '../../../connect/nodes/nodes.ts'
+import { refuseOldNode } from '../../../connect/nodes/refuse-old-hosts.ts'
 import { openLinks } from '../../../dashboard/links.ts'
 import { serveDashboard } from '../../../dashboard/server/serve-dashboard.ts'
 import { CommandError } from '../../../lib/command-error.ts'
@@ -53,6 +55,7 @@ export const open = defineCommand<OpenCommandOptions>({
         hint: 'in the checkout: npm ci',
       })
     const docker = await context.docker()
+    refuseOldNode(await findHostNode(docker))
     const address = await resolveEngineAddress(context)
     const entryNode = selectRunningNode(await findNodes(docker, [node]), node)
     const links = await openLinks(

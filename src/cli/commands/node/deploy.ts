@@ -74,8 +74,7 @@ export const deploy = defineCommand<DeployCommandOptions>({
       return 0
     }
     if (options.docker) await provideDocker(options, context)
-    if (options.deploy || !options.docker)
-      context.out.print(await deployToMachine(options, context))
+    if (options.deploy || !options.docker) context.out.line(await deployToMachine(options, context))
     return 0
   },
 })

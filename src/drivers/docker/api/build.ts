@@ -1,6 +1,5 @@
 import { Readable } from 'node:stream'
 import type { BuildKitSession } from '../buildkit/session.ts'
-import { createTraceReader } from '../buildkit/trace.ts'
 import { type CredentialStore, encodeAuthHeader } from '../credentials.ts'
 import { DockerError, isDockerError } from '../errors.ts'
 import { type EngineConnection, withIdleTimeout } from '../transport/connection.ts'
@@ -61,7 +60,7 @@ export const createBuildApi = (
     const request = { operation, context, options, logins, session, idleTimeoutMs, signal }
     const build = options.advanced ? buildWithControlApi : buildWithEngineApi
     try {
-      const id = await build(connection, request, followBuild(operation, onProgress))
+      const id = await build(connection, request, await followBuild(operation, onProgress))
       if (id !== undefined) return id
       throw malformedError(operation, 'the build finished without an image', '')
     } finally {
@@ -82,10 +81,11 @@ type BuildRequest = {
   signal: AbortSignal | undefined
 }
 
-type BuildFollower = ReturnType<typeof followBuild>
+type BuildFollower = Awaited<ReturnType<typeof followBuild>>
 
 /** Passes on the progress of either builder, and remembers the step for an error. */
-const followBuild = (operation: string, onProgress?: (line: BuildProgress) => void) => {
+const followBuild = async (operation: string, onProgress?: (line: BuildProgress) => void) => {
+  const { createTraceReader } = await import('../buildkit/trace.ts')
   const trace = createTraceReader(operation)
   let step: string | undefined
   const onLine = (line: BuildProgress): void => {

@@ -80,7 +80,7 @@ export const applyRetention = async (
     const all = await restic.list()
     if (keep === 'all') return
     const obsolete = findObsoleteSnapshots(all, { series, latest, keep, now: Date.now() })
-    if (obsolete.length > 0) err.print(await removeSnapshots(obsolete, restic))
+    if (obsolete.length > 0) err.line(await removeSnapshots(obsolete, restic))
   } catch (cause) {
     const what = keep === 'all' ? 'listed' : 'removed'
     if (!hasCode(cause, 'locked'))

@@ -76,7 +76,7 @@ const runJob = async (file: string, context: StreamingContext): Promise<number> 
   try {
     const settings = parseBackupSettings(JSON.parse(await readFile(file, 'utf8')))
     const actions = createJobActions(await openContext(settings, context))
-    context.err.print(await runScheduledBackup(settings, actions))
+    context.err.line(await runScheduledBackup(settings, actions))
     return 0
   } catch (error) {
     context.err.line(describeError(error).replace(/\s*\n\s*/g, ' '))
