@@ -3,14 +3,12 @@ import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { eventually, untilEqual } from '../../support/eventually.ts'
 import { IMAGE, SOCKET } from '../../support/images.ts'
-import { echoing, fetchEcho, PROXY_CONTAINER, untilServed } from '../../support/ingress.ts'
+import { echoing, fetchEcho, PROXY_CONTAINER } from '../../support/ingress.ts'
 import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
 import { noLab } from '../../support/lab/requirements.ts'
-import { run, SHOP_FILE, untilSettled, up } from '../../support/lab/shop.ts'
-import { buildRelease, RELEASES, type Release } from '../../support/released.ts'
+import { run, SHOP_FILE, up } from '../../support/lab/shop.ts'
 
-const OLD_IMAGE = 'sntest-ingress-old'
 const SITE = 'http://shop.test'
 
 const shell = (host: LabHost, script: string) => host.exec(['sh', '-ec', script])
@@ -21,7 +19,6 @@ const listObjects = (host: LabHost) =>
   )
 
 describe('the proxy of a host', { skip: noLab() }, () => {
-  let release: Release
   let lab: Lab
   let h1: LabHost
   let h2: LabHost
@@ -38,24 +35,13 @@ describe('the proxy of a host', { skip: noLab() }, () => {
   }
 
   before(async () => {
-    release = await buildRelease(RELEASES.networks, OLD_IMAGE)
-    lab = await openLab({ hosts: 2, images: [IMAGE, OLD_IMAGE] })
+    lab = await openLab({ hosts: 2, images: [IMAGE] })
     ;[h1, h2] = [lab.host('h1'), lab.host('h2')]
     await up(h1, { services: { web: echoing('v1', SITE) } })
   })
-  after(async () => {
-    await lab?.close()
-    await release?.remove()
-  })
+  after(() => lab?.close())
 
-  test("does not exist on a host of version 1.1.0, which forwards to another host's", async () => {
-    await startNodeOnH2(OLD_IMAGE)
-    await untilServed(SITE, atH2())
-    await untilSettled(h1, 2)
-    assert.doesNotMatch(await listObjects(h2), /serfnode-ingress-/)
-  })
-
-  test('starts when that host is upgraded', async () => {
+  test('starts on a host that joins', async () => {
     await startNodeOnH2(IMAGE)
     await untilEqual(visitorAtH2, h1.address)
   })

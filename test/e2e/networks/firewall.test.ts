@@ -16,6 +16,7 @@ import {
   untilSettled,
 } from '../../support/lab/shop.ts'
 import { buildRelease, RELEASES, type Release } from '../../support/released.ts'
+import { stopNodes, upgradeStopped } from '../upgrade/steps.ts'
 
 const OLD_IMAGE = 'sntest-firewall-old'
 const NEW_IMAGE = 'sntest-firewall-new'
@@ -136,15 +137,14 @@ describe('two hosts of version 1.1.0 behind a firewall', { skip: noLab() }, () =
   })
 
   test('the upgrade closes the ports of the host with the replicas, which keep running', async () => {
-    await h1.docker('tag', NEW_IMAGE, 'serfnode')
-    await run(h1, 'up', '-f', SHOP_FILE)
-    assert.match(await fetchShop(h1), /^web /)
+    await stopNodes(lab.hosts)
+    await upgradeStopped(h1, NEW_IMAGE)
+    await untilMatch(() => fetchShop(h1), /^web /)
     assert.deepEqual(await visit(h1), { tcp: false, udp: false })
     assert.deepEqual(await replicasOn(lab.hosts), replicas)
   })
 
-  test('its tunnel reaches the old host, and its replicas a name server on the LAN', async () => {
-    await untilEqual(() => visit(h2), { tcp: true, udp: true })
+  test('its replicas reach a name server on the LAN', async () => {
     const lookUp = () => h1.docker('exec', 'shop-web-1', 'getent', 'hosts', 'nas.example.com')
     await untilMatch(lookUp, /^192\.0\.2\.7 /)
   })

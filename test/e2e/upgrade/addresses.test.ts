@@ -18,7 +18,7 @@ import {
   untilServed,
   WEB_ON_H1,
 } from '../hosts/address-steps.ts'
-import { command, NEW_CLI } from './steps.ts'
+import { command, NEW_CLI, stopNodes, upgradeStopped } from './steps.ts'
 
 const OLD_IMAGE = 'sntest-addresses-old'
 const NEW_IMAGE = 'sntest-addresses-new'
@@ -39,12 +39,13 @@ describe('the addresses of hosts that have joined with version 1.1.0', { skip: n
     await installSshKey(h1, await openSsh(lab))
     await h1.docker('tag', IMAGE, NEW_IMAGE)
     await h1.docker('tag', OLD_IMAGE, 'serfnode')
+    await h2.docker('tag', IMAGE, NEW_IMAGE)
     await h2.docker('rmi', IMAGE)
     await h1.write(SHOP_FILE, JSON.stringify(WEB_ON_H1))
     await command(release.cli, h1)('up', '-f', SHOP_FILE)
     await command(release.cli, h1)('host', 'add', h2.address)
-    await h1.docker('tag', NEW_IMAGE, 'serfnode')
-    await run(h1, 'up', '-f', SHOP_FILE)
+    await stopNodes([h1, h2])
+    await Promise.all([h1, h2].map((host) => upgradeStopped(host, NEW_IMAGE)))
     await untilSettled(h1, 2)
   })
   after(async () => {
@@ -52,20 +53,9 @@ describe('the addresses of hosts that have joined with version 1.1.0', { skip: n
     await release?.remove()
   })
 
-  test('an old host cannot change its address, and cannot try that of another', async () => {
-    const change = (host: LabHost) => ['host', 'address', host.name, secondAddress(host)]
-    assert.match(
-      await refusal(h1, ...change(h2)),
-      /on h2 is too old for this.*serfnode upgrade h2/s,
-    )
-    assert.match(await refusal(h1, ...change(h1)), /on h2 is too old to try.*add --force/s)
-    await run(h1, ...change(h1), '--force')
-    assert.equal((await listAddresses(h2))[0], `h1 ${secondAddress(h1)} all`)
-    await untilServed(h2)
-  })
-
   test('upgraded hosts listen at all addresses, as before', async () => {
-    await run(h1, 'host', 'add', h2.address)
+    await run(h1, 'host', 'address', 'h1', secondAddress(h1))
+    await untilSettled(h1, 2)
     // Nobody has chosen an address for h2, so it takes that of its route to h1.
     assert.deepEqual(await listAddresses(h1), ['h1 10.76.0.1 all', 'h2 10.76.0.2 all'])
   })

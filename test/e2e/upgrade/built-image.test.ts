@@ -34,7 +34,7 @@ services:
     command: sh -c "echo started with $TEXT; exec sleep 1d"
 `
 
-describe('serfnode upgrade, on a bare server that 1.9.4 has set up', { skip: noLab() }, () => {
+describe('serfnode upgrade, on a bare server that 1.18.0 has set up', { skip: noLab() }, () => {
   let release: Release
   let host: BareHost
   let folder = ''
@@ -64,7 +64,7 @@ describe('serfnode upgrade, on a bare server that 1.9.4 has set up', { skip: noL
 
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'sntest-laptop-'))
-    release = await buildRelease(RELEASES.routes, 'sntest-built-image-old')
+    release = await buildRelease(RELEASES.members, 'sntest-built-image-old')
     host = await openBareHost()
     await install(
       'ssh',

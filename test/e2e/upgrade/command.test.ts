@@ -27,7 +27,7 @@ import { installSshKey, openSsh } from '../../support/lab/ssh.ts'
 import { buildRelease, RELEASES, type Release } from '../../support/released.ts'
 import { command, FAIL_SLOWLY, recordStarts, stageImage } from './steps.ts'
 
-const OLD = '1.9.4'
+const OLD = '1.18.0'
 const OLD_IMAGE = 'sntest-upgrade-command-old'
 const NEW_IMAGE = 'sntest-upgrade-command-new'
 const ENV = { HOME: '/srv/home/root', TMPDIR: '/srv' }
@@ -106,7 +106,7 @@ describe(`serfnode upgrade, on hosts of ${OLD} that joined in three ways`, {
   }
 
   before(async () => {
-    release = await buildRelease(RELEASES.routes, OLD_IMAGE)
+    release = await buildRelease(RELEASES.members, OLD_IMAGE)
     lab = await openLab({ hosts: 4, images: [IMAGE, OLD_IMAGE, BASE] })
     h1 = lab.host('h1')
     h2 = lab.host('h2')
@@ -183,10 +183,9 @@ describe(`serfnode upgrade, on hosts of ${OLD} that joined in three ways`, {
     })
 
     test('refuses a key that is newer than the other hosts, and names upgrade', async () => {
-      const acme_dns = { provider: 'exec', resolvers: [laptop.address] }
       for (const host of [h3, h2]) {
-        const { code, stderr } = await upOther(host, { acme_dns })
-        assert.match(stderr, /^error: .*acme_dns\.resolvers.*serfnode -H \S+ upgrade/ms)
+        const { code, stderr } = await upOther(host, { reachable_from: ['nodes'] })
+        assert.match(stderr, /^error: .*reachable_from.*serfnode -H \S+ upgrade/ms)
         assert.equal(code, 1)
       }
       assert.doesNotMatch(await readStarts(), /^other-/m)

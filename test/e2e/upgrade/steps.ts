@@ -2,6 +2,7 @@ import { join } from 'node:path'
 import { DIST } from '../../../scripts/setup/paths.ts'
 import { STAGED_IMAGE } from '../../../src/operations/upgrade/read-installation.ts'
 import type { LabHost } from '../../support/lab/host.ts'
+import { runForMessages } from '../../support/lab/shop.ts'
 
 export const NEW_CLI = join(DIST, 'cli.cjs')
 
@@ -42,3 +43,14 @@ export const FAIL_SLOWLY = `RUN sed -i '1a sleep 15; echo no luck; exit 3' /usr/
 
 export const nodeImage = (host: LabHost): Promise<string> =>
   host.docker('inspect', '-f', '{{.Image}}', 'serfnode-host')
+
+export const stopNodes = (hosts: readonly LabHost[]): Promise<string[]> =>
+  Promise.all(hosts.map((host) => host.docker('stop', 'serfnode-host')))
+
+/** The way out for a stopped node below the floor, with the image `from`. Resolves to what it says. */
+export const upgradeStopped = async (host: LabHost, from: string): Promise<string> => {
+  await host.docker('tag', from, STAGED_IMAGE)
+  return runForMessages(host, 'upgrade')
+}
+
+export const WAY_OUT = /older than 1\.18\.0.*docker stop serfnode-host.*ssh:\/\/USER@HOST upgrade/s

@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { CONTENT_LABEL } from '../../../src/operations/base-image/build-identity.ts'
-import { STAGED_IMAGE } from '../../../src/operations/upgrade/read-installation.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
 import { eventually, untilEqual, untilMatch } from '../../support/eventually.ts'
 import { BASE, IMAGE } from '../../support/images.ts'
@@ -17,13 +16,22 @@ import {
   fetchShop,
   replicasOn,
   run,
+  runForMessages,
   SHOP_FILE,
   serving,
   untilSettled,
 } from '../../support/lab/shop.ts'
 import { installSshKey, openSsh } from '../../support/lab/ssh.ts'
 import { buildRelease, RELEASES, type Release } from '../../support/released.ts'
-import { command, FAIL_SLOWLY, nodeImage, recordStarts, stageImage } from './steps.ts'
+import {
+  command,
+  FAIL_SLOWLY,
+  nodeImage,
+  stageImage,
+  stopNodes,
+  upgradeStopped,
+  WAY_OUT,
+} from './steps.ts'
 
 const OLD_IMAGE = 'sntest-production-old'
 const NEW_IMAGE = 'sntest-production-new'
@@ -77,8 +85,6 @@ const fullFile = (receiverUrl: string) => {
       ]),
       broken: {
         ...job('0 0 29 2 *', ['sh', '-c', 'echo no luck; exit 3']),
-        // Its failure must not fail the `host add` that upgrades this host.
-        deploy: { placement: { constraints: ['node.hostname == h2'] } },
       },
     },
     networks,
@@ -162,10 +168,6 @@ describe('a project in production on two hosts of version 1.1.0', { skip: noLab(
     await untilCopied(['db', 'files', 'archive'], 0)
     await untilSettled(h1, 2, 'web')
     oldContainers = await containers()
-    assert.ok(
-      oldContainers.some((line) => line.startsWith('h1 shop-worker')),
-      'h2 needs a replica that it could take over',
-    )
     oldHistory = JSON.parse(await old('history', 'shop/web', '--json'))
     for (const host of [h1, h2]) assert.notEqual(await nodeImage(host), newImageId)
   })
@@ -174,80 +176,79 @@ describe('a project in production on two hosts of version 1.1.0', { skip: noLab(
     await release?.remove()
   })
 
-  test('is left alone by the other old host while an upgrade fails slowly', async () => {
-    const readStarts = await recordStarts([h1, h2])
+  test('keeps its old node stopped, and its replicas running, if the new one fails', async () => {
+    const id = await h1.docker('inspect', '-f', '{{.Id}}', 'serfnode-host')
+    await stopNodes([h1, h2])
     await stageImage(h1, NEW_IMAGE, FAIL_SLOWLY)
-    await assert.rejects(run(h1, 'upgrade', 'h1'), /no luck.*the old node is running again/s)
-    assert.doesNotMatch(await readStarts(), /^shop-worker/m)
-    assert.deepEqual(await alertStatuses('host-lost', /h1/), [])
+    await assert.rejects(run(h1, 'upgrade'), /no luck.*is back, and stays stopped/s)
+    const state = await h1.docker('inspect', '-f', '{{.Id}} {{.State.Running}}', 'serfnode-host')
+    assert.deepEqual([state, await containers()], [`${id} false`, oldContainers])
   })
 
-  const upgrades = {
-    h1: async () => {
-      await h1.docker('tag', NEW_IMAGE, STAGED_IMAGE)
-      await run(h1, 'upgrade', 'h1')
+  test('is not deployed to until its last host is upgraded, also if that old node runs again', async () => {
+    assert.match(await upgradeStopped(h1, NEW_IMAGE), /still to upgrade like this: h2/)
+    await assert.rejects(run(h1, 'up', '-f', SHOP_FILE), WAY_OUT)
+    await h2.docker('start', 'serfnode-host')
+    await untilMatch(() => run(h1, 'members'), /h2 .*alive/)
+    await assert.rejects(run(h1, 'upgrade'), WAY_OUT)
+    assert.match(await runForMessages(h1, 'ps', '--services'), WAY_OUT)
+    assert.doesNotMatch(await h1.docker('ps', '--format', '{{.Names}}'), /shop-files/)
+  })
+
+  describe('after the upgrade of both hosts', () => {
+    let upgradedAt: number
+    before(async () => {
+      await stopNodes([h2])
+      await upgradeStopped(h2, NEW_IMAGE)
+      await untilSettled(h1, 2, 'web')
       await run(h1, 'up', '-f', SHOP_FILE)
-    },
-    h2: () => run(h1, 'host', 'add', h2.address),
-  }
-
-  for (const [name, upgrade] of Object.entries(upgrades)) {
-    describe(`after the upgrade of ${name}`, () => {
-      let upgradedAt: number
-      before(async () => {
-        await upgrade()
-        await addRow(h1, 'db', name)
-        upgradedAt = Date.now()
-      })
-
-      test('has the same containers under the new node', async () => {
-        assert.equal(await nodeImage(lab.host(name)), newImageId)
-        await untilSettled(lab.host(name), 2, 'web')
-        await untilEqual(containers, oldContainers)
-      })
-
-      test('serves its port, connects across hosts, and keeps its networks apart', async () => {
-        for (const host of [h1, h2]) {
-          for (const service of ['db', 'files'])
-            await untilMatch(() => fetchShop(host, `/${service}`), new RegExp(`^${service} `))
-        }
-        const address = await h2.docker(
-          'inspect',
-          '-f',
-          '{{.NetworkSettings.Networks.shop_back.IPAddress}}',
-          'shop-files-1',
-        )
-        const connect = `timeout 2 bash -c '</dev/tcp/${address}/80' && echo open || echo closed`
-        const from = (container: string) => h1.docker('exec', container, 'sh', '-c', connect)
-        await untilEqual(() => from('shop-db-1'), 'open')
-        assert.equal(await from('shop-archive-1'), 'closed')
-      })
-
-      test('copies its volumes in both directions', () => untilCopied(['db', 'files'], upgradedAt))
-
-      test('keeps its schedule, and repeats no run', async () => {
-        await untilEqual(
-          async () => (await receiver.requests('/tick')).some(({ at }) => at > upgradedAt),
-          true,
-        )
-        const runs = (await receiver.requests('/tick')).map(({ path }) => path)
-        assert.deepEqual(runs, [...new Set(runs)])
-      })
-
-      test('keeps its open alert, and does not send it again', async () => {
-        assert.match(await run(lab.host(name), 'alerts'), /shop\/broken/)
-        assert.deepEqual(await alertStatuses('job-failed', /broken/), ['firing'])
-      })
-
-      test('keeps the history of its releases and runs', async () => {
-        assert.deepEqual(
-          JSON.parse(await run(lab.host(name), 'history', 'shop/web', '--json')),
-          oldHistory,
-        )
-        assert.match(await run(lab.host(name), 'jobs', 'broken'), /exit code 3.*\n +no luck/)
-      })
+      await addRow(h1, 'db', 'new')
+      upgradedAt = Date.now()
     })
-  }
+
+    test('has the same containers under the new nodes', async () => {
+      for (const host of [h1, h2]) assert.equal(await nodeImage(host), newImageId)
+      await untilEqual(containers, oldContainers)
+    })
+
+    test('serves its port, connects across hosts, and keeps its networks apart', async () => {
+      for (const host of [h1, h2]) {
+        for (const service of ['db', 'files'])
+          await untilMatch(() => fetchShop(host, `/${service}`), new RegExp(`^${service} `))
+      }
+      const address = await h2.docker(
+        'inspect',
+        '-f',
+        '{{.NetworkSettings.Networks.shop_back.IPAddress}}',
+        'shop-files-1',
+      )
+      const connect = `timeout 2 bash -c '</dev/tcp/${address}/80' && echo open || echo closed`
+      const from = (container: string) => h1.docker('exec', container, 'sh', '-c', connect)
+      await untilEqual(() => from('shop-db-1'), 'open')
+      assert.equal(await from('shop-archive-1'), 'closed')
+    })
+
+    test('copies its volumes in both directions', () => untilCopied(['db', 'files'], upgradedAt))
+
+    test('keeps its schedule, and repeats no run', async () => {
+      await untilEqual(
+        async () => (await receiver.requests('/tick')).some(({ at }) => at > upgradedAt),
+        true,
+      )
+      const runs = (await receiver.requests('/tick')).map(({ path }) => path)
+      assert.deepEqual(runs, [...new Set(runs)])
+    })
+
+    test('keeps its open alert, and does not send it again', async () => {
+      assert.match(await run(h2, 'alerts'), /shop\/broken/)
+      assert.deepEqual(await alertStatuses('job-failed', /broken/), ['firing'])
+    })
+
+    test('keeps the history of its releases and runs', async () => {
+      assert.deepEqual(JSON.parse(await run(h2, 'history', 'shop/web', '--json')), oldHistory)
+      assert.match(await run(h2, 'jobs', 'broken'), /exit code 3.*\n +no luck/)
+    })
+  })
 
   test('rebuilds the image of another build, and keeps the node if that fails', async () => {
     await relabelImage(h1, `${CONTENT_LABEL}=other`)
@@ -288,7 +289,7 @@ describe('a project in production on two hosts of version 1.1.0', { skip: noLab(
   test('reports a lost host, and starts on the copies of either version', async () => {
     await lab.kill('h1')
     await untilEqual(async () => (await alertStatuses('host-lost', /h1/)).at(-1), 'firing')
-    for (const [service, rows] of Object.entries({ db: 'old\nh1\nh2', archive: 'old' })) {
+    for (const [service, rows] of Object.entries({ db: 'old\nnew', archive: 'old' })) {
       await run(h2, 'promote', `shop/${service}`, '--yes')
       await untilMatch(() => fetchShop(h2, `/${service}`), new RegExp(`^${service} `))
       assert.equal(await h2.exec(['cat', await rowsFile(h2, service)]), rows)

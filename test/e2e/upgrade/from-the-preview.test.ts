@@ -1,10 +1,7 @@
-// @test tier=slow needs=docker,chromium
+// @test tier=slow needs=docker
 
 import assert from 'node:assert/strict'
-import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { DIST } from '../../../scripts/setup/paths.ts'
-import { findRegion, openBrowser, regionText } from '../../support/browser.ts'
 import {
   containerAddress,
   testCluster,
@@ -12,12 +9,11 @@ import {
   untilResolved,
 } from '../../support/cluster.ts'
 import { docker, inspect, TEST_LABEL, tryDocker } from '../../support/docker.ts'
-import { untilEqual, untilMatch } from '../../support/eventually.ts'
+import { untilEqual } from '../../support/eventually.ts'
 import { BASE } from '../../support/images.ts'
 import { inside } from '../../support/inside.ts'
 import { untilChild } from '../../support/node.ts'
 import { buildRelease, RELEASES, type Release } from '../../support/released.ts'
-import { startProgram } from '../../support/running-program.ts'
 
 const WRITE = 'echo row >> /data/rows; echo row >> /named/rows; echo written; exec sleep 1d'
 
@@ -67,30 +63,6 @@ describe('nodes of the first release', () => {
     const answers = await inside(web, 'serfnode', ...query)
     assert.match(answers, /"role":"api"/)
   })
-
-  for (const [entry, which] of Object.entries({
-    web: 'one of them',
-    api: 'a node of this version',
-  }))
-    test(`appear in the dashboard with their children's logs, through ${which}`, async (t) => {
-      const argv = ['open', '--no-browser', '--node', cluster.container(entry)]
-      const command = startProgram(process.execPath, [join(DIST, 'cli.cjs'), ...argv])
-      t.after(command.kill)
-      const browser = await openBrowser()
-      t.after(browser.close)
-      const page = await browser.window()
-      await untilMatch(command.output, /^http\S+\n/m)
-      await page.goto(/^http\S+/m.exec(command.output())![0])
-      await untilMatch(
-        regionText(page, 'Summary'),
-        /^(All is well|Running under heavy load) .*3 nodes/,
-      )
-      await findRegion(page, 'Nodes')
-        .getByRole('link', { name: /^db( |$)/ })
-        .click()
-      await untilMatch(regionText(page, 'Log of db'), /written/)
-      await untilMatch(regionText(page, 'Last hour'), /No data/)
-    })
 
   test('are replaced by nodes of this version, whose children keep their data', async () => {
     const untilRows = (count: number) =>
