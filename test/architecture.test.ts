@@ -59,12 +59,20 @@ const OPENS_TRANSPORT =
 const CHANGES_ENGINE =
   /\.(create|start|stop|kill|restart|rename|remove)(Container|Volume|Network|Image)\(/
 
-/** A question about the version of a host. Comparing two builds, as `upgrade` does, is none. */
-const VERSION_CHECK =
-  /\b(isOlderThan|refuseOlderHosts|findOldHosts|advertisedCapabilities|capabilityLabel)\(|\b(host|own|self|each)\.capabilities\b/g
-const MAX_VERSION_CHECKS = 15
-const LEGACY_HEADER =
-  /^(?:#!.*\n)?(?:\/\/|#) Up to (1\.0\.0|1\.1\.0|1\.9\.4|1\.18\.0), for (running hosts|stored data)/
+/** Lower it with each removal. A commit that raises it says why. */
+const MAX_SOURCE_LINES = 999_999
+
+/** The files that may compare versions: the floor, and what upgrades or tells of an upgrade. */
+const VERSION_AWARE =
+  /^(spec\/versions|operations\/(upgrade|base-image|replace-node|doctor)|operations\/hosts\/host-node|operations\/up\/guards\/versions)/
+/** What 1.18.0 does differently from this version. Each goes with the next floor. */
+const CAPABILITY_CHECKS = [
+  'operations/backup/restore/restore-backup.ts',
+  'operations/hosts/lost/plan-removal.ts',
+  'operations/up/guards/versions.ts',
+  'scheduler/ingress/earlier-guards.ts',
+]
+const MIGRATION_HEADER = /^(?:\/\/|#) Up to (1\.0\.0|1\.1\.0|1\.9\.4|1\.18\.0)\. /
 
 const sourceFiles = (folder: string): string[] =>
   readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' }).filter((file) =>
@@ -174,21 +182,40 @@ describe('the architecture', () => {
     assert.notDeepEqual(findMatches(['operations'], CHANGES_ENGINE), [])
   })
 
-  test(`has at most ${MAX_VERSION_CHECKS} version checks outside the folders legacy/`, () => {
-    const checks = sources
-      .filter((file) => !file.includes('/legacy/') && !file.startsWith('spec/versions/'))
-      .flatMap((file) => (readSource(file).match(VERSION_CHECK) ?? []).map(() => file))
-    assert.ok(checks.includes('operations/up/guards/newer-keys.ts'))
-    assert.ok(checks.length <= MAX_VERSION_CHECKS, checks.join('\n'))
-  })
-
-  test('begins each file in legacy/ with the last released version that needs it, and what for', () => {
-    const legacy = sources.filter((file) => file.includes('/legacy/'))
-    assert.notDeepEqual(legacy, [])
+  test('compares versions only for the floor and the upgrade', () => {
+    const comparing = findMatches(layers, /\bisNewerVersion\(/)
     assert.deepEqual(
-      legacy.filter((file) => !LEGACY_HEADER.test(readSource(file))),
+      comparing.filter((file) => !VERSION_AWARE.test(file)),
       [],
     )
+    const asking = findMatches(layers, /\blacksCapability\(/)
+    assert.deepEqual(
+      asking.filter((file) => !file.includes('/migrations/')).sort(),
+      CAPABILITY_CHECKS,
+    )
+  })
+
+  test('has code for old versions only in migrations/, each file headed by the last one that stored its data', () => {
+    const migrations = sources.filter((file) => file.includes('/migrations/'))
+    assert.notDeepEqual(migrations, [])
+    assert.deepEqual(
+      migrations.filter((file) => !MIGRATION_HEADER.test(readSource(file))),
+      [],
+    )
+    assert.deepEqual(
+      sources.filter((file) => file.includes('/legacy/')),
+      [],
+    )
+    assert.deepEqual(findMatches(layers, /for running hosts/), [])
+  })
+
+  test(`has at most ${MAX_SOURCE_LINES} lines of source`, () => {
+    const lines = sources.reduce((sum, file) => sum + readSource(file).split('\n').length - 1, 0)
+    assert.ok(lines <= MAX_SOURCE_LINES, `${lines} lines`)
+  })
+
+  test('has up in at most 20 files', () => {
+    assert.ok(sourceFiles('src/operations/up').length <= 20)
   })
 
   test('keeps the outputs of the catalog independent of each other', () => {

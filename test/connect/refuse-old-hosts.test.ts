@@ -15,7 +15,7 @@ describe('a node below the floor', () => {
       'up --dry-run',
       'down',
       'ps --services',
-      'stop db',
+      'compose stop db',
       'scale db=2',
       'leave --yes',
       'host rm h2',
@@ -47,7 +47,7 @@ describe('another host below the floor', () => {
 
   test('that works beside 1.18.0 is refused', async (t) => {
     const host = await beside(t, {})
-    for (const line of ['up', 'stop db', 'upgrade']) await host.refuses(line, WAY_OUT)
+    for (const line of ['up', 'compose stop db', 'upgrade']) await host.refuses(line, WAY_OUT)
     assert.deepEqual(host.posts, [])
   })
 

@@ -87,3 +87,5 @@ export type FollowRoutes = {
 export type LogRecord =
   | { time: string; stream: 'stdout' | 'stderr'; line: string }
   | { error: { detail: string } }
+
+export type UpPreview = PostRoutes[`/v1/projects/${string}/preview`]

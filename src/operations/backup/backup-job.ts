@@ -11,10 +11,10 @@ import { DEFAULT_PLACEMENT, type ServiceSpec } from '../../spec/service/service-
 import { withCapabilityConstraints } from '../../spec/versions/capabilities.ts'
 import type { OperationContext } from '../context.ts'
 import type { ClusterConnection } from '../images/cluster-images.ts'
+import { NO_CLUSTER } from '../images/cluster-images.ts'
 import { PENDING_IMAGE_ID } from '../images/image-recorder.ts'
 import { withImageReports } from '../images/report-images.ts'
 import { DEFAULT_DOCKER_SOCKET } from '../run-node/host-path.ts'
-import { NO_CLUSTER } from '../up/observe.ts'
 import { ensureBackupImage, nameBackupImage } from './backup-image.ts'
 import { inspectWorkerHost, SECRETS_FOLDER, WORKER_COMMAND } from './worker-container.ts'
 

@@ -11,7 +11,7 @@ import {
   type DumpSettings,
 } from '../../spec/service/backup.ts'
 import { readSecretText } from '../project/service-files.ts'
-import { throwIfAny } from '../up/request.ts'
+import { throwIfAny } from '../up/guards/verdict.ts'
 import { DATABASE_COMMANDS } from './databases/commands.ts'
 
 const DEFAULT_KEEP = { last: 3, daily: 14, monthly: 12 }

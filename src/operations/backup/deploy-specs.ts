@@ -1,9 +1,9 @@
 import { requireHost } from '../../connect/nodes/find-host.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
+import type { Specs } from '../../spec/service/service-spec.ts'
 import type { OperationContext } from '../context.ts'
 import { readServiceFailure } from '../project/outcome.ts'
 import { applySpecs } from '../up/apply-specs.ts'
-import type { Specs } from '../up/specs.ts'
 
 /** As long as the recipes allow for their first start. */
 const TIMEOUT_S = 3_600

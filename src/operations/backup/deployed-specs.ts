@@ -3,6 +3,7 @@ import * as v from 'valibot'
 import { STATE_TABLE } from '../../cluster/catalog/tags.ts'
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { isInProject, splitServiceKey } from '../../lib/replica-key.ts'
+import type { Specs } from '../../spec/service/service-spec.ts'
 import {
   isOneOffSpec,
   isSystemSpec,
@@ -10,7 +11,6 @@ import {
   ServiceSpecSchema,
 } from '../../spec/service/service-spec.ts'
 import { withDependencies } from '../lifecycle/service-graph.ts'
-import type { Specs } from '../up/specs.ts'
 
 const PREFIX = 'service/'
 

@@ -54,3 +54,6 @@ export const readClusterImages = async (
     hasUnreachableHost: others.some((other) => !isHostReachable(other) && !other.left),
   }
 }
+
+/** Stands for the cluster of a host that has no node yet. */
+export const NO_CLUSTER: PlacementView = { self: '', hosts: [], replicas: [], notices: [] }

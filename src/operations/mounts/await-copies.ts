@@ -7,11 +7,11 @@ import { createProgress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { pollUntil } from '../../lib/time.ts'
 import { findStoredCopy } from '../../runtime/mounts/stored-copies.ts'
+import type { Specs } from '../../spec/service/service-spec.ts'
 import { isJob } from '../../spec/service/service-spec.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import type { OperationContext } from '../context.ts'
-import type { Specs } from '../up/specs.ts'
 
 const WAIT = { timeoutMs: 120_000, intervalMs: 500 }
 

@@ -18,13 +18,12 @@ import {
   portsOnOwnHost,
 } from '../../spec/service/host-ports.ts'
 import { adviseOfRenaming } from '../../spec/service/other-project.ts'
-import type { ServiceSpec } from '../../spec/service/service-spec.ts'
+import type { ServiceSpec, Specs } from '../../spec/service/service-spec.ts'
 import { formatProblem } from '../../spec/yaml/config-error.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import { isComposeContainer } from '../take-over/compose-containers.ts'
 import { refusal, type UpVerdict } from '../up/guards/verdict.ts'
 import type { ClusterRequest } from '../up/request.ts'
-import type { Specs } from '../up/specs.ts'
 import { awaitProxyRemoval } from './await-proxy-removal.ts'
 import { findProgram, readListeners } from './listeners.ts'
 import {

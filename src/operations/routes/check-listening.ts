@@ -11,11 +11,11 @@ import { warn } from '../../lib/terminal/screen.ts'
 import { deadlineSignal, pollUntil } from '../../lib/time.ts'
 import type { IngressRequest, RouteProblem } from '../../spec/ingress/ingress-request.ts'
 import { type Route, routeUrl } from '../../spec/ingress/routes.ts'
+import type { Specs } from '../../spec/service/service-spec.ts'
 import { listEngineContainers, type ProjectContainer } from '../containers/project-containers.ts'
 import type { OperationContext } from '../context.ts'
 import type { ClusterConnection } from '../images/cluster-images.ts'
 import { type Listener, readThroughHelper } from '../ports/listeners.ts'
-import type { Specs } from '../up/specs.ts'
 
 export type RoutedUp = ClusterConnection & {
   project: { name: string }

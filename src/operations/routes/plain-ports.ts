@@ -7,8 +7,8 @@ import {
 } from '../../spec/ingress/bypasses.ts'
 import type { IngressRequest } from '../../spec/ingress/ingress-request.ts'
 import { isGuarded, routeUrl } from '../../spec/ingress/routes.ts'
+import type { Specs } from '../../spec/service/service-spec.ts'
 import { refuseFindings, type UpVerdict, warning } from '../up/guards/verdict.ts'
-import type { Specs } from '../up/specs.ts'
 
 type RoutedUp = { specs: Specs; settings: { ingress?: IngressRequest } }
 

@@ -12,7 +12,7 @@ import { parseOwnCertificate } from '../../spec/ingress/own-certificate.ts'
 import { parseRouteUrl, type RouteLocation } from '../../spec/ingress/route-url.ts'
 import { parseRouteUsers } from '../../spec/ingress/route-users.ts'
 import { readSecretText } from '../project/service-files.ts'
-import { throwIfAny } from '../up/request.ts'
+import { throwIfAny } from '../up/guards/verdict.ts'
 import { readOutagePage } from './read-outage-page.ts'
 
 /** By service. `port` is absent if the file does not give it. */

@@ -10,7 +10,7 @@ import { LABEL } from '../../runtime/labels.ts'
 import { toObservedContainer } from '../../runtime/observed-container.ts'
 import { HOST_VOLUME_SCOPE } from '../../runtime/replicas/replica-container.ts'
 import { markLeftoverVolumes, removeStaleMarkers } from '../../runtime/volumes/leftover-volumes.ts'
-import type { Specs } from '../up/specs.ts'
+import type { Specs } from '../../spec/service/service-spec.ts'
 import type { Journal, JournalEntry } from './journal.ts'
 
 /** The node learns of a marker from an event of the engine. */

@@ -6,7 +6,7 @@ import { replicaKey } from '../../lib/replica-key.ts'
 import { isAnonymousVolume } from '../../runtime/labels.ts'
 import { type OwnedVolume, SHARED_DIR } from '../../runtime/volumes/owned-volumes.ts'
 import { normalizeMountPath } from '../../spec/container/mount-path.ts'
-import type { Specs } from '../up/specs.ts'
+import type { Specs } from '../../spec/service/service-spec.ts'
 import { NUMBER_LABEL, projectOf, serviceOf } from './compose-containers.ts'
 import type { Journal, JournalEntry } from './journal.ts'
 

@@ -9,10 +9,10 @@ import { replicaKey } from '../../lib/replica-key.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { ignoreNotFound } from '../../runtime/remove-container.ts'
+import type { Specs } from '../../spec/service/service-spec.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import type { OperationContext } from '../context.ts'
 import { withNodeLock } from '../replace-node/node-lock.ts'
-import type { Specs } from '../up/specs.ts'
 import { isComposeContainer, isOneOff } from './compose-containers.ts'
 import {
   assertWithVolumes,

@@ -5,6 +5,7 @@ import { CommandError } from '../../lib/command-error.ts'
 import type { UpdateOptions } from '../../scheduler/recreate.ts'
 import type { NewRelease } from '../../scheduler/releases/new-release.ts'
 import type { ProjectSettings } from '../../spec/service/project-settings.ts'
+import type { Specs } from '../../spec/service/service-spec.ts'
 import { isJob } from '../../spec/service/service-spec.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import type { ServiceDeps } from '../down/remove-services.ts'
@@ -14,7 +15,6 @@ import { prepareResume } from '../lifecycle/resume-replicas.ts'
 import { type Follow, withRollout } from '../project/follow-project.ts'
 import { guardReleases } from '../project/guard-releases.ts'
 import type { DeploySource } from '../releases/deploy-source.ts'
-import type { Specs } from './specs.ts'
 
 export type StoreRequest = {
   /** The fields of the node's request, beside the specs. */

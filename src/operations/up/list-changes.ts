@@ -1,10 +1,12 @@
 // What an `up` changes, which the real one and its dry run both print. Pure.
 
+import type { UpPreview } from '../../connect/api/routes.ts'
 import { primaryContainerName } from '../../connect/nodes/nodes.ts'
 import type { ContainerSummary } from '../../drivers/docker/client.ts'
 import type { ServicePreview } from '../../scheduler/releases/preview.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import { namespaceOwners } from '../../spec/service/namespaces.ts'
+import type { Specs } from '../../spec/service/service-spec.ts'
 import { isJob, runsAtUp, type ServiceSpec } from '../../spec/service/service-spec.ts'
 import { listRouteSettings } from '../../views/route-settings.ts'
 import type { ServiceView } from '../../views/service-view.ts'
@@ -13,14 +15,14 @@ import {
   listSpecSettings,
   type SettingView,
 } from '../../views/setting-view.ts'
+import { NO_CLUSTER } from '../images/cluster-images.ts'
 import type { ImageStep } from '../images/image-recorder.ts'
 import { hookImages, mainImage, mountedImages } from '../images/service-images.ts'
 import { needsResume } from '../lifecycle/resume-replicas.ts'
 import { describeMountChanges } from '../mounts/judge-mounts.ts'
 import { listTakenOver } from '../take-over/check-take-over.ts'
-import { NO_CLUSTER, type ObservedUp, type UpPreview } from './observe.ts'
+import type { ObservedUp } from './observe.ts'
 import { findOrphans, ignoresOrphans } from './orphans.ts'
-import type { Specs } from './specs.ts'
 
 /** What `up --dry-run --json` prints. */
 export type UpChanges = {

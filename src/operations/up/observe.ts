@@ -3,22 +3,24 @@
 import { randomUUID } from 'node:crypto'
 import { createHostClient } from '../../connect/api/host-client.ts'
 import { isRefusal } from '../../connect/api/node-error.ts'
-import type { PostRoutes } from '../../connect/api/routes.ts'
+import type { UpPreview } from '../../connect/api/routes.ts'
 import { type RememberedHost, requireCluster } from '../../connect/clusters/cluster-store.ts'
 import { refuseOldHosts } from '../../connect/nodes/refuse-old-hosts.ts'
 import type { ContainerSummary, Docker } from '../../drivers/docker/client.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
 import type { ProjectSettings } from '../../spec/service/project-settings.ts'
+import type { Specs } from '../../spec/service/service-spec.ts'
 import { isJob, type ServiceSpec } from '../../spec/service/service-spec.ts'
-import type { PlacementView } from '../../views/placement-view.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import type { OperationContext } from '../context.ts'
 import { awaitCluster } from '../hosts/await-cluster.ts'
 import { type ObservedHostNode, observeHostNode } from '../hosts/host-node.ts'
 import type { ClusterConnection } from '../images/cluster-images.ts'
+import { NO_CLUSTER } from '../images/cluster-images.ts'
 import type { ImageStep } from '../images/image-recorder.ts'
 import type { ObservedMounts } from '../mounts/judge-mounts.ts'
 import { findPortConflict, type PortConflict } from '../ports/check-ports.ts'
+import { readPreview } from '../project/read-preview.ts'
 import { observeRoutes, type RouteFacts, toIngressRequest } from '../routes/resolve-ingress.ts'
 import { canAsk } from '../streams/confirm.ts'
 import { type ComposeState, observeCompose } from '../take-over/check-take-over.ts'
@@ -43,7 +45,6 @@ import { findOrphans } from './orphans.ts'
 import { observeRenewal, type Renewal } from './renew-volumes.ts'
 import type { ClusterRequest, UpRequest } from './request.ts'
 import { parseScale } from './request.ts'
-import type { Specs } from './specs.ts'
 import { observeServices, type ProjectImages, type SpecSources, toStoredSpecs } from './specs.ts'
 
 /** What the steps of the first two rounds provide. */
@@ -272,19 +273,6 @@ const observePreview = async (
     },
   }
 }
-
-export type UpPreview = PostRoutes[`/v1/projects/${string}/preview`]
-
-/** Stands for the cluster of a host that has no node yet. */
-export const NO_CLUSTER: PlacementView = { self: '', hosts: [], replicas: [], notices: [] }
-
-/** What the node would do with this request. Undefined if there is no node that can tell. */
-export const readPreview = async (
-  { host, cluster }: ClusterConnection,
-  project: string,
-  request: object = { services: {} },
-): Promise<UpPreview | undefined> =>
-  cluster === NO_CLUSTER ? undefined : host.post(`/v1/projects/${project}/preview`, request)
 
 export const readProjectServices = async (
   { host }: ClusterConnection,

@@ -6,11 +6,11 @@ import type { BackupSettings } from '../../spec/service/backup.ts'
 import { ensureSerfnodeImage, SERFNODE_IMAGE } from '../base-image/base-image.ts'
 import type { OperationContext } from '../context.ts'
 import { ensureHostNode } from '../hosts/host-node.ts'
+import { NO_CLUSTER } from '../images/cluster-images.ts'
 import type { ImageSupplier } from '../images/project-images.ts'
 import { toChange } from './describe-changes.ts'
 import {
   connectToCluster,
-  NO_CLUSTER,
   type ObservedCluster,
   type ObservedEngine,
   type Preparation,

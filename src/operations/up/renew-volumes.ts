@@ -11,12 +11,12 @@ import { isAnonymousVolume, LABEL } from '../../runtime/labels.ts'
 import { findLeftoverVolumes } from '../../runtime/volumes/leftover-volumes.ts'
 import { SHARED_DIR } from '../../runtime/volumes/owned-volumes.ts'
 import { removeVolumeIfFree } from '../../runtime/volumes/remove-volume.ts'
-import { hostBoundResources } from '../../spec/service/service-spec.ts'
+import { hostBoundResources, type Specs } from '../../spec/service/service-spec.ts'
 import { type RemovalDeps, removeServices } from '../down/remove-services.ts'
 import { forgetVolumes } from '../volumes/forget-volumes.ts'
 import { refusal, type UpVerdict } from './guards/verdict.ts'
 import type { ClusterRequest } from './request.ts'
-import { isForced, type Specs } from './specs.ts'
+import { isForced } from './specs.ts'
 
 export type Renewal = {
   /** The services to which `--renew-anon-volumes` applies. */

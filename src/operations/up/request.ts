@@ -1,15 +1,14 @@
 // What the user asks of `up`: the Compose file and the flags, checked before Docker is contacted.
+
 import { CommandError } from '../../lib/command-error.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { ComposeProject } from '../../spec/compose/model.ts'
-import { type Finding, locateFinding } from '../../spec/compose/parse/context.ts'
 import { toAlertSettings } from '../../spec/compose/policies.ts'
 import { findUnsupported } from '../../spec/compose/unsupported.ts'
 import type { AcmeDns } from '../../spec/ingress/acme-dns.ts'
 import type { BackupSettings } from '../../spec/service/backup.ts'
 import type { ProjectSettings } from '../../spec/service/project-settings.ts'
 import { MAX_REPLICAS } from '../../spec/service/service-spec.ts'
-import { ConfigError } from '../../spec/yaml/config-error.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import { readBackupSettings } from '../backup/backup-settings.ts'
 import type { ProjectImageOptions } from '../images/project-images.ts'
@@ -18,7 +17,7 @@ import { readHandlers } from '../project/project-code.ts'
 import { assertSelected, assertServicesExist, selectServices } from '../project/select-services.ts'
 import { type DeclaredRoutes, readDeclaredRoutes } from '../routes/read-routes.ts'
 import { narrowProject } from './guards/selection.ts'
-import { refusal, type UpVerdict } from './guards/verdict.ts'
+import { refusal, throwIfAny, type UpVerdict } from './guards/verdict.ts'
 
 export type UpRequest = {
   project: LoadedProject
@@ -96,11 +95,6 @@ export const checkFlags = (
 /** Refuses a project that uses what cannot be run. It may have only some of the `enabled` services. */
 export const checkProject = (project: LoadedProject, enabled = project.services): void =>
   throwIfAny(project, findUnsupported(project, enabled))
-
-export const throwIfAny = ({ source }: LoadedProject, findings: readonly Finding[]): void => {
-  const problems = findings.map((finding) => locateFinding(finding, source.locate))
-  if (problems.length > 0) throw new ConfigError(problems)
-}
 
 /** For advice. Without an id, it is the host of the command; a dry run may have none yet. */
 export const nameHost = ({ self, hosts }: HostNames, hostId = self): string =>

@@ -5,7 +5,12 @@ import { stableHash } from '../../lib/hash.ts'
 import type { ServiceInputs } from '../../spec/compose/assemble-spec.ts'
 import { type LoadedProject, variablesFor } from '../../spec/compose/load/open-project.ts'
 import { BACKUP_SERVICE } from '../../spec/service/backup.ts'
-import { findScalingObstacle, isJob, type ServiceSpec } from '../../spec/service/service-spec.ts'
+import {
+  findScalingObstacle,
+  isJob,
+  type ServiceSpec,
+  type Specs,
+} from '../../spec/service/service-spec.ts'
 import { withCapabilityConstraints } from '../../spec/versions/capabilities.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import { applyClientConfig } from '../images/client-config.ts'
@@ -27,7 +32,7 @@ import { checkImageMounts, withLocalResources } from '../project/local-resources
 import { checkExtensions, readTemplates } from '../project/project-code.ts'
 import { checkTotalFileSize, readServiceFiles } from '../project/service-files.ts'
 import { withVariableNames } from '../variables/variable-sources.ts'
-import { findCallers } from './guards/networks.ts'
+import { findCallers, type SpecConverter } from './guards/networks.ts'
 import { parseScale, type UpOptions } from './request.ts'
 
 type SpecDeps = Pick<ProjectImageDeps, 'docker' | 'progress' | 'context'> &
@@ -39,12 +44,6 @@ type SpecDeps = Pick<ProjectImageDeps, 'docker' | 'progress' | 'context'> &
 
 /** `configured` is the project with what Docker's client configuration adds. */
 export type ProjectImages = { configured: LoadedProject; images: Map<string, ServiceImages> }
-
-export type SpecConverter = (
-  project: LoadedProject,
-  name: string,
-  inputs: ServiceInputs,
-) => ServiceSpec
 
 /** The converted services, whose mounts still have the paths of this machine. */
 export type SpecDrafts = {
@@ -184,8 +183,6 @@ export const toStoredSpecs = (
 }
 
 // What the flags of `up` change in the specs that the Compose file describes. Pure.
-
-export type Specs = Readonly<Record<string, ServiceSpec>>
 
 /** Whether the flags replace the containers of this service even if it has not changed. */
 export const isForced = (name: string, options: UpOptions): boolean => {

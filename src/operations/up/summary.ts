@@ -1,13 +1,13 @@
 // What a finished `up` says about the releases that it made. Pure.
 import { toServiceKey } from '../../lib/replica-key.ts'
 import type { NewRelease } from '../../scheduler/releases/new-release.ts'
+import type { Specs } from '../../spec/service/service-spec.ts'
 import { writesData } from '../../spec/service/service-spec.ts'
 import type { ProtectionView } from '../../views/custody-view.ts'
 import type { ServiceView } from '../../views/service-view.ts'
 import { describeProtection } from '../../views/text/setting-texts.ts'
 import { lacksSomeHosts } from '../project/outcome.ts'
 import { formatImage } from '../releases/release-names.ts'
-import type { Specs } from './specs.ts'
 
 type FinishedUp = {
   released: readonly NewRelease[]

@@ -1,10 +1,10 @@
 // Keeps a checkout without its `.env`, or a CI job without its secret, from deploying empty values.
 
+import type { UpPreview } from '../../connect/api/routes.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { BACKUP_SERVICE } from '../../spec/service/backup.ts'
 import { formatProblem } from '../../spec/yaml/config-error.ts'
 import { refusal, type UpVerdict } from '../up/guards/verdict.ts'
-import type { UpPreview } from '../up/observe.ts'
 import type { UpRequest } from '../up/request.ts'
 import {
   findBackupSources,

@@ -1,7 +1,7 @@
 import { replicaVersion } from '../../lib/replica-key.ts'
 import { matchRoute } from '../../spec/ingress/bypasses.ts'
 import { isGuarded, type Route } from '../../spec/ingress/routes.ts'
-import { knowsEarlierGuards } from '../migrations/open-services.ts'
+import { lacksCapability } from '../../spec/versions/capabilities.ts'
 import { listEarlierVersions, type RoutedState, type RoutedUpdate } from './earlier-ports.ts'
 import type { EarlierGuard, GuardedRoute } from './route-records.ts'
 
@@ -12,7 +12,11 @@ export const findEarlierGuards = (
   [before, routes]: [readonly GuardedRoute[], readonly Route[]],
   update: RoutedUpdate,
 ): Pick<GuardedRoute, 'earlierGuards'> => {
-  if (isGuarded(route) || !knowsEarlierGuards(update.state)) return {}
+  // A host of 1.18.0 would answer 503 for a route whose record has them.
+  const isKnown = ![...update.state.hosts.values()].some((host) =>
+    lacksCapability(host, 'reachable-from'),
+  )
+  if (isGuarded(route) || !isKnown) return {}
   const hasName = (some: readonly Route[], name: string) => some.some((each) => each.name === name)
   const succeeds = ({ name, path }: Route): boolean => {
     const isRenamed = !hasName(routes, name) && !hasName(before, route.name)

@@ -3,7 +3,6 @@
 import { projectOfKey, splitServiceKey } from '../../lib/replica-key.ts'
 import { mentions } from '../../spec/service/reachable-from.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
-import { lacksCapability } from '../../spec/versions/capabilities.ts'
 import type { ClusterState } from '../state.ts'
 
 export const isOpenToAll = ({ reachable_from, networking }: ServiceSpec): boolean =>
@@ -24,7 +23,3 @@ export const listCallers = (key: string, spec: ServiceSpec, state: ClusterState)
   )
   return [...new Set(callers.map(([other]) => projectOfKey(other)))]
 }
-
-/** An older host would answer 503 for a route whose record has them. */
-export const knowsEarlierGuards = ({ hosts }: ClusterState): boolean =>
-  [...hosts.values()].every((host) => !lacksCapability(host, 'reachable-from'))

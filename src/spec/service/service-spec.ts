@@ -268,3 +268,5 @@ export const findScalingObstacle = ({
     ? 'a published port, and no network that spans hosts'
     : undefined
 }
+
+export type Specs = Readonly<Record<string, ServiceSpec>>

@@ -43,7 +43,7 @@ export const withCapabilityConstraints = (spec: ServiceSpec, only?: Capability):
   const present = spec.placement.constraints.map(constraintCapability)
   const needed = listVersionedKeys()
     .filter(([name]) => name === (only ?? name) && !present.includes(name))
-    .filter(([, { inService }]) => inService(spec))
+    .filter(([, { inService }]) => inService?.(spec))
     .map(([name]) => ({ key: `${CONSTRAINT_PREFIX}${name}`, is: true, value: 'true' }))
   const constraints = [...spec.placement.constraints, ...needed]
   return { ...spec, placement: { ...spec.placement, constraints } }

@@ -1,13 +1,17 @@
-// The keys that a host must know to run a service. An older host would ignore such a key and run the
-// service wrongly, so `up` refuses it while that host is a member. A new key needs one entry here.
+// The keys that a host must know to run a project. An older host would ignore such a key and run the
+// project wrongly, so `up` refuses it while that host is a member. A new key needs one entry here.
+
 import { isCopyUseless } from '../container/file-targets.ts'
+import type { ProjectSettings } from '../service/project-settings.ts'
 import { isSystemSpec, runsAtUp, type ServiceSpec } from '../service/service-spec.ts'
 
 export type VersionedKey = {
   /** What the user wrote, for messages: `post_start`. */
   key: string
   /** Whether a service uses the key. Its replicas then stay off older hosts that join later. */
-  inService(spec: ServiceSpec): unknown
+  inService?(spec: ServiceSpec): unknown
+  /** Whether the project's settings use it, which include its routes. */
+  inProject?(settings: Partial<ProjectSettings>): unknown
 }
 
 /** By capability: the name that hosts advertise and specs store, which never changes. Add at the end. */

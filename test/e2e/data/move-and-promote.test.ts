@@ -6,6 +6,7 @@ import { eventually, untilEqual, untilMatch } from '../../support/eventually.ts'
 import { bash, type DatabaseApp, openDatabaseApp } from '../../support/lab/database-app.ts'
 import type { LabHost } from '../../support/lab/host.ts'
 import { pruneHost } from '../../support/lab/prune.ts'
+import { readApi } from '../../support/lab/read-api.ts'
 import { noLab } from '../../support/lab/requirements.ts'
 import { run, SHOP_FILE } from '../../support/lab/shop.ts'
 
@@ -155,13 +156,7 @@ describe('two hosts with PostgreSQL under a writer', { skip: noLab() }, () => {
 
   test('the log and the recent changes have each move, import, promotion and refusal once', async () => {
     const log = await h1.exec(['sh', '-c', 'docker logs serfnode-host 2>&1'])
-    const changes = await h1.docker(
-      'exec',
-      'serfnode-host',
-      '/usr/lib/serfnode/call',
-      'GET',
-      '/v1/moments',
-    )
+    const changes = await readApi(h1, '/v1/moments')
     for (const line of [
       'a user has begun the move of shop_pg from h1 to h2',
       'the move of shop_pg from h1 to h2 is done',

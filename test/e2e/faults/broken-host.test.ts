@@ -16,6 +16,7 @@ import {
 } from '../../support/lab/engine-faults.ts'
 import type { LabHost } from '../../support/lab/host.ts'
 import { type Lab, openLab } from '../../support/lab/lab.ts'
+import { readApi } from '../../support/lab/read-api.ts'
 import { noLab } from '../../support/lab/requirements.ts'
 import {
   fetchShop,
@@ -127,13 +128,7 @@ describe('a host that is alive but broken', { skip: noLab() }, () => {
     const warning = /state volume is nearly full/
     await untilMatch(() => run(h2, 'ps'), warning)
     assert.match(await run(h1, 'status'), warning)
-    const metrics = await h1.docker(
-      'exec',
-      'serfnode-host',
-      '/usr/lib/serfnode/call',
-      'GET',
-      '/metrics',
-    )
+    const metrics = await readApi(h1, '/metrics')
     assert.match(metrics, /^serfnode_disk_low\{disk="state"\} 1$/m)
     assert.match(metrics, /^serfnode_engine_up 1$/m)
   })

@@ -43,8 +43,8 @@ describe('a project on two hosts of version 1.0.0', { skip: noLab() }, () => {
   }
 
   /** Both hosts serve this version of web from both replicas, and reach db by its name. */
-  const untilServing = async (text: string): Promise<void> => {
-    for (const host of hosts) await untilSettled(host, 2)
+  const untilServing = async (text: string, isOld = false): Promise<void> => {
+    for (const host of isOld ? [] : hosts) await untilSettled(host, 2)
     const versions = `docker ps -q -f name=shop-web | xargs -r -I@ docker exec @ printenv TEXT`
     await untilEqual(
       () => Promise.all(hosts.map((host) => host.exec(['sh', '-c', versions]))),
@@ -79,9 +79,9 @@ describe('a project on two hosts of version 1.0.0', { skip: noLab() }, () => {
     await old('up', '-f', SHOP_FILE)
     await old('deploy', '--ip', h2.address)
     await up(release.cli, 'one')
-    await untilServing('one')
+    await untilServing('one', true)
     await up(release.cli, 'two')
-    await untilServing('two')
+    await untilServing('two', true)
     await old('kv', 'put', 'shop/banner', 'Sale')
     await old('label', 'h2', 'disk=ssd')
     await h2.docker('exec', 'shop-db-1', 'sh', '-c', 'echo row >/rows/table')

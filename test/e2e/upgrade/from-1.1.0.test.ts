@@ -166,7 +166,6 @@ describe('a project in production on two hosts of version 1.1.0', { skip: noLab(
     await assert.rejects(old('jobs', 'run', 'broken'))
     await untilEqual(() => alertStatuses('job-failed', /broken/), ['firing'])
     await untilCopied(['db', 'files', 'archive'], 0)
-    await untilSettled(h1, 2, 'web')
     oldContainers = await containers()
     oldHistory = JSON.parse(await old('history', 'shop/web', '--json'))
     for (const host of [h1, h2]) assert.notEqual(await nodeImage(host), newImageId)

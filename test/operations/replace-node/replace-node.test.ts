@@ -5,38 +5,16 @@ import { describe, test } from 'node:test'
 import { newSecret } from '../../../src/cluster/secret/secret.ts'
 import { encodeToken } from '../../../src/cluster/secret/token.ts'
 import type { CommandError } from '../../../src/lib/command-error.ts'
-import { createProgress } from '../../../src/lib/terminal/progress.ts'
 import { deployHost } from '../../../src/operations/deploy/deploy-host.ts'
-import { HOST_ENV, HOST_NODE, observeHostNode } from '../../../src/operations/hosts/host-node.ts'
+import { HOST_ENV, HOST_NODE } from '../../../src/operations/hosts/host-node.ts'
 import { launchNode } from '../../../src/operations/run-node/launch-node.ts'
-import { NO_CLUSTER, type Preparation } from '../../../src/operations/up/observe.ts'
-import { planPreparation, planReturn } from '../../../src/operations/up/prepare-steps.ts'
-import { runSteps } from '../../../src/operations/up/step.ts'
-import { upgradeHost } from '../../../src/operations/upgrade/on-host/upgrade-host.ts'
-import { recoverGateway, surveyStoppedHost } from '../../../src/operations/upgrade/survey-hosts.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
-import {
-  type Build,
-  type Command,
-  createNodeEngine,
-  type Fault,
-  type NodeEngine,
-} from './node-engine.ts'
+import { atEachCall, succeed, up } from './faults.ts'
+import { type Build, type Command, createNodeEngine } from './node-engine.ts'
 
 const peer = encodeToken({ ...newSecret(), seeds: [{ address: '192.0.2.2:7946' }] })
 const OPTIONS = { restart: 'no', timeout: 60_000 }
 
-/** The steps of `up` that concern the node. */
-const up: Command = async (docker, given) => {
-  const context = { ...given, docker: async () => docker }
-  const node = await observeHostNode(docker, await docker.listContainers({ all: true }), context)
-  const cluster = node.container || node.needsStart ? {} : NO_CLUSTER
-  const observed = { node, cluster } as never
-  const steps = [...planReturn(observed, {}), ...planPreparation(observed, context)]
-  const state = { docker, progress: createProgress(context.err) } as Preparation
-  await runSteps({ steps, state }, context, 'images')
-  await state.connection
-}
 const hostAdd: Command = (docker, context) =>
   deployHost(
     { docker, host: { at: 'ssh://h2', run: async () => 0 } as never },
@@ -57,12 +35,6 @@ const SCENARIOS = {
   'run --replace': { command: runReplace, name: 'web', reach: 'hosts' },
 } as const
 type Scenario = (typeof SCENARIOS)[keyof typeof SCENARIOS]
-
-const succeed = async (engine: NodeEngine, command: Command) => {
-  const result = await engine.execute(command)
-  assert.ifError(result.error)
-  return result
-}
 
 /** An engine with a replica and the node `old`, whose image is now `build`. */
 const outdated = async ({ command, reach, name }: Scenario, build: Build) => {
@@ -88,27 +60,6 @@ const outdated = async ({ command, reach, name }: Scenario, build: Build) => {
     )
   }
   return { ...engine, assertRuns }
-}
-
-/** Runs `check` on a fresh engine for each call that the command makes, with a fault at that call. */
-const atEachCall = async <Engine extends NodeEngine>(
-  type: Fault['type'],
-  command: Command,
-  prepare: () => Promise<Engine>,
-  check: (engine: Engine, error: Error | undefined) => Promise<void>,
-): Promise<void> => {
-  const { calls } = await (await prepare()).execute(command)
-  const runs = calls.map(async (call, at) => {
-    // A kill before a read leaves the same as one before the next change, and a read whose response
-    // is dropped is the same as one that is refused.
-    if (type !== 'refuse' && /^(list|inspect|read)/.test(call)) return
-    const engine = await prepare()
-    const { error } = await engine.execute(command, { type, at })
-    await check(engine, error).catch((cause) => {
-      throw new Error(`${type} at call ${at}, ${call}: ${cause.message}`, { cause })
-    })
-  })
-  await Promise.all(runs)
 }
 
 describe('replacing a node', { concurrency: true }, () => {
@@ -237,73 +188,5 @@ describe('up', () => {
     await engine.run(`serfnode-lock-${HOST_NODE}`, {}, { isStopped: true })
     assert.match(String((await engine.execute(up)).error), /another container is named/)
     await engine.assertRuns('old')
-  })
-})
-
-describe('upgrade of a stopped node below the floor', { concurrency: true }, () => {
-  const upgrade: Command = async (_, context) => {
-    await recoverGateway(context)
-    await upgradeHost({ imageName: 'serfnode', renewsRouter: false }, context)
-  }
-  const stopped = async (build: Build) => {
-    const engine = createNodeEngine('hosts')
-    const Labels = { [LABEL.image]: '1.9.4' }
-    const id = await engine.docker.createContainer(HOST_NODE, {
-      Image: 'serfnode',
-      Env: HOST_ENV,
-      Labels,
-    })
-    engine.state.build = build
-    return { ...engine, id: id.Id }
-  }
-
-  test('finishes when repeated after a kill at any call, and never starts the old node', () =>
-    atEachCall(
-      'kill',
-      upgrade,
-      () => stopped('new'),
-      async (engine) => {
-        assert.ok(!(await engine.describeNodes()).some((node) => node.endsWith('old running')))
-        await succeed(engine, upgrade)
-        assert.deepEqual(await engine.describeNodes(), [`${HOST_NODE} new running`])
-      },
-    ))
-
-  test('leaves it stopped if the new one exits, also after a kill', () =>
-    atEachCall(
-      'kill',
-      upgrade,
-      () => stopped('exits'),
-      async (engine) => {
-        const { error, stderr } = await engine.execute(upgrade)
-        assert.match(`${error}${stderr}`, /exited with code.*is back, and stays stopped/s)
-        assert.match(String(await engine.describeNodes()), /^serfnode-host old (created|exited)$/)
-      },
-    ))
-
-  test('is refused beside a second node, and for one that runs or is new enough', async () => {
-    const engine = await stopped('old')
-    const survey = async () => {
-      let found: unknown
-      const { error } = await engine.execute(async (_, context) => {
-        found = await surveyStoppedHost(context)
-      })
-      return error ?? found
-    }
-    const Labels = { [LABEL.image]: '1.1.0' }
-    await engine.docker.createContainer(`${HOST_NODE}_new`, {
-      Image: 'serfnode',
-      Env: HOST_ENV,
-      Labels,
-    })
-    assert.match(String(await survey()), /several nodes: .*serfnode-host_new/)
-    await engine.docker.startContainer(engine.id)
-    assert.equal(await survey(), undefined)
-  })
-
-  test('is what up advises, which does not start it', async () => {
-    const engine = await stopped('new')
-    assert.match(String((await engine.execute(up)).error), /older than 1\.18\.0/)
-    assert.deepEqual(await engine.describeNodes(), [`${HOST_NODE} old created`])
   })
 })

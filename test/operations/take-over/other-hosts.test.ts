@@ -4,12 +4,12 @@ import { createHostClient } from '../../../src/connect/api/host-client.ts'
 import { DockerError } from '../../../src/drivers/docker/errors.ts'
 import type { CommandError } from '../../../src/lib/command-error.ts'
 import { createScreen } from '../../../src/lib/terminal/screen.ts'
+import { NO_CLUSTER } from '../../../src/operations/images/cluster-images.ts'
 import { requireProject } from '../../../src/operations/project/find-project.ts'
 import {
   checkComposeOnOtherHosts,
   observeOtherHosts,
 } from '../../../src/operations/take-over/other-hosts.ts'
-import { NO_CLUSTER } from '../../../src/operations/up/observe.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
 import type { PlacementView } from '../../../src/views/placement-view.ts'
 import { createStockedHost, hostView, serviceView } from '../../cli/stocked-host.ts'

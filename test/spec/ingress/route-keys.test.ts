@@ -9,12 +9,18 @@ import { chooseCertificates } from '../../../src/scheduler/ingress/certificates.
 import { IngressRequestSchema } from '../../../src/spec/ingress/ingress-request.ts'
 import { ROUTE_KEY_LIST } from '../../../src/spec/ingress/route-keys.ts'
 import type { Route } from '../../../src/spec/ingress/routes.ts'
+import { listVersionedKeys } from '../../../src/spec/versions/versioned-keys.ts'
 import { listRouteSettings } from '../../../src/views/route-settings.ts'
 import { createMemoryTable } from '../../host/fixtures.ts'
 import { toInput } from '../../network/ingress/inputs.ts'
 import { loadProject } from '../compose/load-project.ts'
 import { OWN, ROUTE_SAMPLES } from './route-samples.ts'
 import { HASHES } from './secrets.ts'
+
+/** This list grows only when the floor rises. */
+const KEYS_AT_FLOOR =
+  `strip_path redirect_from users allow certificate outage_page sticky access_log hsts
+  response_headers compress protocol`.split(/\s+/)
 
 const PLAIN: Route = { name: 'a.test', path: '/api', scheme: 'https', port: 80 }
 
@@ -56,6 +62,14 @@ for (const { name, writtenAs } of ROUTE_KEY_LIST) {
       assert.notEqual(render(route), render(PLAIN))
       assert.match(render(route), /server (router|1) 10/)
       assert.notDeepEqual(plan(route), plan(PLAIN))
+    })
+
+    test('has a line in versioned-keys.ts if it is newer than the floor', () => {
+      const settingsOf = (web: Route) => ({ ingress: { routes: { web: [web] } } })
+      const hasLine = listVersionedKeys().some(
+        ([, { inProject }]) => inProject?.(settingsOf(route)) && !inProject(settingsOf(PLAIN)),
+      )
+      assert.ok(hasLine || KEYS_AT_FLOOR.includes(name))
     })
   })
 }

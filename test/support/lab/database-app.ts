@@ -1,4 +1,5 @@
 // PostgreSQL, MariaDB and SQLite, each under a writer that reports every acknowledged row to a receiver.
+
 import assert from 'node:assert/strict'
 import type { DiagnosedPlacement } from '../../../src/views/diagnosis/problem.ts'
 import { buildDatabases, DATABASES } from '../databases.ts'
@@ -6,6 +7,7 @@ import { eventually } from '../eventually.ts'
 import { IMAGE } from '../images.ts'
 import type { LabHost } from './host.ts'
 import { type Lab, openLab } from './lab.ts'
+import { readApi } from './read-api.ts'
 import { startReceiver } from './receiver.ts'
 import { joinHosts, run, up } from './shop.ts'
 
@@ -71,9 +73,7 @@ const servicesOf = (name: DatabaseName, receiverUrl: string) => {
 }
 
 export const readPlacement = async (host: LabHost): Promise<DiagnosedPlacement> =>
-  JSON.parse(
-    await host.docker('exec', 'serfnode-host', '/usr/lib/serfnode/call', 'GET', '/v1/hosts'),
-  )
+  JSON.parse(await readApi(host, '/v1/hosts'))
 
 /** A cluster of `count` hosts with these databases on h1, and one more machine for the receiver. */
 export const openDatabaseApp = async (count: number, names: readonly DatabaseName[]) => {

@@ -32,7 +32,7 @@ export type ServiceChanges = Record<string, object>
 
 export const PROJECT = '/srv/shop'
 const ENV = { HOME: '/srv/home/root', TMPDIR: '/srv', COMPOSE_FILE: `${PROJECT}/compose.yaml` }
-const TABLE = 'create table if not exists entries (id varchar(40) primary key);'
+export const TABLE = 'create table if not exists entries (id varchar(40) primary key);'
 const SERVERS = ['h1', 'h2', 'h3']
 /** A restore starts a second database first. */
 const COMMAND_MS = 600_000
@@ -43,12 +43,14 @@ export const recipeImage = ({ recipe }: DatabaseAdapter, service: string): strin
   `serfnode-test-${recipe}-${service}`
 
 /** The hosts of a lab reach no package archive, so this machine builds the images. */
-export const buildRecipe = async (adapter: DatabaseAdapter): Promise<string[]> => {
+export const buildRecipe = async (
+  adapter: DatabaseAdapter,
+  folder = join(ROOT, 'recipes', adapter.recipe),
+): Promise<string[]> => {
   const images: string[] = []
   for (const [service, { target }] of Object.entries(adapter.services)) {
     const image = recipeImage(adapter, service)
     const flags = ['--build-arg', `BASE=${BASE}`, ...(target ? ['--target', target] : [])]
-    const folder = join(ROOT, 'recipes', adapter.recipe)
     const { code, stderr } = await tryDocker(
       ['build', '-q', '-t', image, ...flags, folder],
       900_000,

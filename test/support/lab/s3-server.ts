@@ -16,9 +16,9 @@ const CREDENTIALS = {
 }
 
 /** As `up` does. The hosts of a lab reach no package archive, so they get it from this machine. */
-export const buildBackupImage = async (): Promise<string> => {
+export const buildBackupImage = async (base = IMAGE): Promise<string> => {
   const socketPath = (await findEngineHost(process.env)).replace(/^unix:\/\//, '')
-  const request = { docker: connectDocker({ socketPath }), base: IMAGE, repository: 's3:' }
+  const request = { docker: connectDocker({ socketPath }), base, repository: 's3:' }
   const progress = { update: () => {}, done: () => {}, rewrites: false }
   return (await ensureBackupImage(request, progress, AbortSignal.timeout(600_000))).name
 }

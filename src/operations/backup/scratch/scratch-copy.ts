@@ -2,8 +2,8 @@
 import { CommandError } from '../../../lib/command-error.ts'
 import { stableHash } from '../../../lib/hash.ts'
 import type { BackupSettings } from '../../../spec/service/backup.ts'
+import type { Specs } from '../../../spec/service/service-spec.ts'
 import type { PlacementView } from '../../../views/placement-view.ts'
-import type { Specs } from '../../up/specs.ts'
 import type { BackupPart } from '../backup-catalog.ts'
 import {
   chooseHostWithRoom,

@@ -2,9 +2,8 @@
 import { CommandError } from '../../../lib/command-error.ts'
 import { stableHash } from '../../../lib/hash.ts'
 import type { BackupSettings } from '../../../spec/service/backup.ts'
-import type { ServiceSpec } from '../../../spec/service/service-spec.ts'
+import type { ServiceSpec, Specs } from '../../../spec/service/service-spec.ts'
 import type { JobView } from '../../../views/policy-views.ts'
-import type { Specs } from '../../up/specs.ts'
 import {
   type BackupPart,
   describeGaps,

@@ -1,7 +1,9 @@
 // Decides from the state of the cluster and of this engine how a project's services are connected.
+
 import type { DockerNetwork } from '../../../drivers/docker/api/networks.ts'
 import type { Docker } from '../../../drivers/docker/client.ts'
 import { LABEL } from '../../../runtime/labels.ts'
+import type { ServiceInputs } from '../../../spec/compose/assemble-spec.ts'
 import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
 import type { ComposeProject } from '../../../spec/compose/model.ts'
 import {
@@ -15,11 +17,11 @@ import type {
 import { locateFinding } from '../../../spec/compose/parse/context.ts'
 import { toServiceSpec } from '../../../spec/compose/service-spec.ts'
 import { HOST_BINDING_OPTION } from '../../../spec/service/host-ports.ts'
+import type { ServiceSpec } from '../../../spec/service/service-spec.ts'
 import { formatProblem } from '../../../spec/yaml/config-error.ts'
 import { isComposeContainer } from '../../take-over/compose-containers.ts'
 import type { ClusterRequest } from '../request.ts'
 import { nameHost, refuseMissingExternals } from '../request.ts'
-import type { SpecConverter } from '../specs.ts'
 import { refuseFindings, type UpVerdict, warning } from './verdict.ts'
 
 type NetworkedUp = Pick<ClusterRequest, 'narrowed' | 'cluster'> & {
@@ -131,3 +133,9 @@ export const refuseCutCallers = (up: {
       ].join('\n'),
     })),
   )
+
+export type SpecConverter = (
+  project: LoadedProject,
+  name: string,
+  inputs: ServiceInputs,
+) => ServiceSpec

@@ -72,3 +72,8 @@ export const confirmVerdicts = async (
   }
   return agreed
 }
+
+export const throwIfAny = ({ source }: LoadedProject, findings: readonly Finding[]): void => {
+  const problems = findings.map((finding) => locateFinding(finding, source.locate))
+  if (problems.length > 0) throw new ConfigError(problems)
+}

@@ -2,6 +2,8 @@
 
 import { CommandError } from '../../../lib/command-error.ts'
 import { VERSION } from '../../../lib/version.ts'
+import type { ProjectSettings } from '../../../spec/service/project-settings.ts'
+import type { Specs } from '../../../spec/service/service-spec.ts'
 import { lacksCapability } from '../../../spec/versions/capabilities.ts'
 import { isNewerVersion } from '../../../spec/versions/version-floor.ts'
 import { listVersionedKeys } from '../../../spec/versions/versioned-keys.ts'
@@ -11,24 +13,30 @@ import { buildIdentityOf } from '../../base-image/build-identity.ts'
 import type { ObservedHostNode } from '../../hosts/host-node.ts'
 import { describeUpdates } from '../../hosts/host-versions.ts'
 import { lagsBehindImage } from '../../upgrade/plan-upgrade.ts'
-import type { Specs } from '../specs.ts'
 import { refusal, type UpVerdict, warning } from './verdict.ts'
+
+type KeyedUp = {
+  project: { name: string }
+  specs: Specs
+  settings: Partial<ProjectSettings>
+  cluster: Pick<PlacementView, 'hosts'>
+}
 
 /** A key has no fallback: it is refused while a host that does not know it is a member, even an absent one. */
 export const refuseNewerKeys = (
-  { specs, cluster }: { specs: Specs; cluster: Pick<PlacementView, 'hosts'> },
+  { project, specs, settings, cluster }: KeyedUp,
   keys = listVersionedKeys(),
 ): UpVerdict[] => {
-  const uses = Object.entries(specs).flatMap(([service, spec]) =>
-    keys.flatMap(([capability, { key, inService }]) => {
-      const hosts = cluster.hosts.filter((host) => !host.left && lacksCapability(host, capability))
-      return hosts.length > 0 && inService(spec) ? { service, key, hosts } : []
-    }),
-  )
+  const uses = keys.flatMap(([capability, { key, inService, inProject }]) => {
+    const hosts = cluster.hosts.filter((host) => !host.left && lacksCapability(host, capability))
+    const users = Object.entries(specs).flatMap(([name, spec]) => (inService?.(spec) ? name : []))
+    if (inProject?.(settings)) users.push(project.name)
+    return hosts.length > 0 ? users.map((user) => ({ user, key, hosts })) : []
+  })
   if (uses.length === 0) return []
   const lines = uses.map(
-    ({ service, key, hosts }) =>
-      `${service} uses ${key}, but the Serfnode on ${hosts.map(({ name }) => name).join(', ')} is too old for that`,
+    ({ user, key, hosts }) =>
+      `${user} uses ${key}, but the Serfnode on ${hosts.map(({ name }) => name).join(', ')} is too old for that`,
   )
   const hint = describeUpdates([...new Set(uses.flatMap(({ hosts }) => hosts))])
   return [refusal(new CommandError('conflict', lines.join('\n'), { hint }))]

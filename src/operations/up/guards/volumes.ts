@@ -1,6 +1,7 @@
 // The checks of volumes that exist before `up`. The host that takes the command may not be the one that has them.
 
 import { isDeepStrictEqual } from 'node:util'
+import type { UpPreview } from '../../../connect/api/routes.ts'
 import { describeLogin, type RememberedHost } from '../../../connect/clusters/cluster-store.ts'
 import type { DockerVolume } from '../../../drivers/docker/api/volumes.ts'
 import type { Docker } from '../../../drivers/docker/client.ts'
@@ -8,11 +9,10 @@ import { CommandError } from '../../../lib/command-error.ts'
 import type { ComposeProject } from '../../../spec/compose/model.ts'
 import { findIf } from '../../../spec/compose/parse/context.ts'
 import { type FolderConversion, toConvertStep } from '../../../spec/service/folder-conversion.ts'
+import type { Specs } from '../../../spec/service/service-spec.ts'
 import type { ClusterConnection } from '../../images/cluster-images.ts'
-import type { UpPreview } from '../observe.ts'
 import type { ClusterRequest } from '../request.ts'
 import { type HostNames, nameHost, refuseMissingExternals } from '../request.ts'
-import type { Specs } from '../specs.ts'
 import { refusal, refuseFindings, type UpVerdict, warning } from './verdict.ts'
 
 /** Each list is empty unless a rule needs it. */

@@ -2,10 +2,10 @@
 import type { Advice } from '../../../lib/steps.ts'
 import { listEmptyReceivers } from '../../../spec/compose/policies.ts'
 import { BACKUP_SERVICE } from '../../../spec/service/backup.ts'
+import type { Specs } from '../../../spec/service/service-spec.ts'
 import type { StandbyPolicy } from '../../../spec/service/standby.ts'
 import type { ObservedUp } from '../observe.ts'
 import type { UpRequest } from '../request.ts'
-import type { Specs } from '../specs.ts'
 import { type UpVerdict, warning } from './verdict.ts'
 
 const MIN_FAILOVER_HOSTS = 3
