@@ -7,7 +7,7 @@ import { isFinalState } from '../spec/task/status.ts'
 import { isBoundByQuorum, isHeldByData } from './groups/namespace-groups.ts'
 import { findAbandonedReplicas } from './health/abandon-replicas.ts'
 import { mayOverlap, mayStillRun } from './health/stalled-replicas.ts'
-import { type LivenessMap, quorumMargin } from './liveness.ts'
+import { isOutvoted, type LivenessMap, quorumMargin } from './liveness.ts'
 import { type Claimant, isAtRest, type Slot } from './slots.ts'
 import { type Claim, type Claims, type ClusterState, serviceRevision } from './state.ts'
 import { type ClusterView, isSyncing } from './view.ts'
@@ -48,6 +48,7 @@ type ClaimContext = ClaimEnvironment & {
   liveness: LivenessMap
   isSyncing: boolean
   quorumMargin: number
+  isOutvoted: boolean
 }
 
 /** This host's claims after one transition each. An unchanged claim keeps its identity. */
@@ -60,6 +61,7 @@ export const advanceClaims = (view: ClusterView, environment: ClaimEnvironment):
     liveness,
     isSyncing: isSyncing(view),
     quorumMargin: quorumMargin(liveness),
+    isOutvoted: isOutvoted(state, liveness),
   }
   // Every claim that no slot renews is released, including those on replicas that were removed.
   const claims: Record<string, Claim> = {}
@@ -152,7 +154,7 @@ const mustWaitForSync = (slot: Slot, local: Claimant, context: ClaimContext): bo
   context.isSyncing && !(isPinned(slot) && slot.owner === local)
 
 const hasLostQuorum = (slot: Slot, claim: Claim, context: ClaimContext): boolean =>
-  isQuorumGuarded(slot, claim) && context.quorumMargin < 0
+  isQuorumGuarded(slot, claim) && context.isOutvoted
 
 const canActivate = (slot: Slot, context: ClaimContext): boolean =>
   isUncontested(slot, context) && (mayOverlap(slot) || hasNoOtherContainer(slot, context))

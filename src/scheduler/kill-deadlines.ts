@@ -4,7 +4,7 @@ import { isJob } from '../spec/service/service-spec.ts'
 import { findFailoverRisk } from './custody/holds.ts'
 import { FENCE_AFTER_MS } from './fencing.ts'
 import { isBoundByQuorum, isHeldByData } from './groups/namespace-groups.ts'
-import { quorumMargin } from './liveness.ts'
+import { isOutvoted } from './liveness.ts'
 import type { ClusterView } from './view.ts'
 
 /** A minority may notice the partition 10 s later than the majority, and a kill may take 5 s. */
@@ -19,7 +19,7 @@ export const createKillDeadlineTracker = () => {
     startedAt ??= now
     // A partition that a new agent finds may be of any age.
     const noticedAt = now - startedAt < FENCE_AFTER_MS ? Number.NEGATIVE_INFINITY : now
-    cutOffAt = quorumMargin(view.liveness) < 0 ? (cutOffAt ?? noticedAt) : undefined
+    cutOffAt = isOutvoted(view.state, view.liveness) ? (cutOffAt ?? noticedAt) : undefined
     const deadlines = new Map<string, number>()
     if (cutOffAt === undefined) return deadlines
     for (const key of keys) {

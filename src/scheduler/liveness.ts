@@ -53,6 +53,12 @@ export const quorumMargin = (liveness: LivenessMap): number => {
   return 2 * voters.filter((host) => host === 'up' || host === 'suspect').length - voters.length
 }
 
+/** Whether the others may take over from a host. One below the floor takes no part, since its node is stopped for its upgrade. */
+export const isOutvoted = ({ hosts }: ClusterState, liveness: LivenessMap): boolean =>
+  quorumMargin(
+    new Map([...liveness].filter(([id, each]) => !(isDown(each) && isOldHost(hosts.get(id))))),
+  ) < 0
+
 type LivenessOptions = {
   self: string
   /** The node was configured to join a cluster, so it should not expect to be alone. */

@@ -55,6 +55,7 @@ describe('another host below the floor', () => {
     const host = await beside(t, { state: 'gone' })
     for (const line of ['up', 'upgrade'])
       await host.refuses(line, /on h2 is older.*serfnode host rm h2/s)
+    await host.refuses('upgrade', /^this host runs \d/)
     assert.deepEqual(host.posts, [])
     await host.succeed('host rm h2 --yes')
   })

@@ -5,7 +5,7 @@ import { filterTable } from '../../src/cluster/store/filter-table.ts'
 import { createPeerFilter } from '../../src/host/peer-filter.ts'
 import { isBelowFloor } from '../../src/spec/versions/version-floor.ts'
 import { toPlacementView } from '../../src/views/placement-view.ts'
-import { spec } from '../runtime/replicas/fixtures.ts'
+import { placed, spec } from '../runtime/replicas/fixtures.ts'
 import { engineLabelsOf, type HostVersion } from '../support/host-versions.ts'
 import { createSimulation } from './simulation.ts'
 
@@ -39,6 +39,21 @@ const exchange = (version: HostVersion, member?: string) => {
 test('the floor is the last release, and a build by hand is not below it', () => {
   const versions = [undefined, '', '1.9.4', '1.17.9', '1.18.0', '1.100.0', '2.0.0', 'dev']
   assert.deepEqual(versions.filter(isBelowFloor), [undefined, '', '1.9.4', '1.17.9'])
+})
+
+test('the first upgraded host keeps running a replica that needs the majority', () => {
+  const sim = createSimulation(3, 1)
+  sim.up('h1', { cron: placed({ is_once: true }) })
+  sim.run(20_000)
+  const [own = ''] = sim.where('cron')
+  const others = sim.hosts.filter(({ id }) => id !== own)
+  for (const host of others)
+    Object.assign(host, { engineLabels: engineLabelsOf('1.9.4'), wakeAt: 0 })
+  sim.run(2_000)
+  for (const host of others) host.isOn = false
+  sim.host(own).boot()
+  sim.run(120_000)
+  assert.deepEqual([sim.where('cron'), sim.starts.length], [[own], 1])
 })
 
 describe('a running host below the floor', () => {

@@ -7,6 +7,7 @@ import { createHostClient } from '../api/host-client.ts'
 import { REMOTE_TIMEOUT_MS } from '../engine/connect.ts'
 import { isHostReachable } from '../engine/host-engines.ts'
 import { assertNoOutage, requireHostNode } from '../nodes/find-host.ts'
+import { refuseOldNode } from '../nodes/refuse-old-hosts.ts'
 import { readRoster } from './read-roster.ts'
 
 type HostsView = Pick<PlacementView, 'self' | 'hosts' | 'excluded' | 'clone'>
@@ -14,6 +15,7 @@ type HostsView = Pick<PlacementView, 'self' | 'hosts' | 'excluded' | 'clone'>
 /** Asks the engine's host node about its cluster. It starts and changes nothing. */
 export const probeHost = async (docker: Docker, signal: AbortSignal) => {
   const node = await requireHostNode(docker, 'that machine')
+  refuseOldNode(node)
   assertNoOutage(node)
   const roster = await readRoster(createHostClient(docker, node.Id, signal, REMOTE_TIMEOUT_MS))
   if (roster.excluded === undefined) return { nodeId: node.Id, roster }

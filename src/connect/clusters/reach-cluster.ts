@@ -3,6 +3,7 @@ import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
 import { shellQuote } from '../../lib/strings.ts'
 import { pause, untilAborted } from '../../lib/time.ts'
+import { OldHostError, refuseOldHosts } from '../nodes/refuse-old-hosts.ts'
 import type { RememberedCluster, RememberedHost } from './cluster-store.ts'
 import { firstToAnswer } from './first-to-answer.ts'
 import { type HostLogin, needsPrompt, type OpenHostLogin } from './host-login.ts'
@@ -76,17 +77,20 @@ export const reachCluster = async (
   decided.abort()
   outer.throwIfAborted()
   if (reached) return reached
+  const old = cluster.hosts.filter((host) => failures.get(host) instanceof OldHostError)
+  refuseOldHosts(old, old.map(toAddress))
   throw noHostError(cluster, failures)
 }
+
+const toAddress = (host: RememberedHost | undefined): string => shellQuote(`ssh://${host?.login}`)
 
 const noHostError = (
   { name, hosts }: RememberedCluster,
   failures: ReachedHost['failures'],
 ): CommandError => {
-  const address = shellQuote(`ssh://${hosts[0]?.login}`)
   const lines = [
     ...hosts.map((host) => `  ${host.name}: ${describeError(failures.get(host))}`),
-    `to look at one machine: serfnode -H ${address} status`,
+    `to look at one machine: serfnode -H ${toAddress(hosts[0])} status`,
     'to connect through another address, or to confirm host keys: serfnode context add USER@HOST',
     `if the cluster was uninstalled: serfnode context rm ${name}`,
   ]

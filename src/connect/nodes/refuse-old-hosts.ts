@@ -9,10 +9,14 @@ export class OldHostError extends CommandError {}
 /** Throws OldHostError if one of the hosts is below the floor, and has not left. */
 export const refuseOldHosts = (
   hosts: readonly (Pick<HostView, 'name'> & Partial<HostView>)[],
+  addresses?: readonly string[],
 ): void => {
   const old = hosts.filter(({ version, left }) => !left && isBelowFloor(version))
   if (old.length === 0) return
-  const { text, steps = [] } = describeOldHosts(old.map(({ name }) => name))
+  const { text, steps = [] } = describeOldHosts(
+    old.map(({ name }) => name),
+    addresses,
+  )
   const removals = old
     .filter(({ state }) => state === 'gone')
     .map(({ name }) => ({

@@ -8,6 +8,7 @@ import { describeError } from '../../lib/errors.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { deadlineSignal, pollUntil } from '../../lib/time.ts'
 import { remainingUpgradeMs, UPGRADE_GRACE_MS } from '../../spec/versions/upgrade-grace.ts'
+import { isBelowFloor } from '../../spec/versions/version-floor.ts'
 import type { OperationContext } from '../context.ts'
 import {
   type AddressedHost,
@@ -35,8 +36,11 @@ export const openGateway = async (context: OperationContext): Promise<HostClient
     (await docker.inspectContainer(id)).Name.slice(1),
     signal,
   )
-  const { excluded, hosts } = await awaitCluster(gateway)
+  const { excluded, hosts, self } = await awaitCluster(gateway)
   if (excluded !== undefined) throw new CommandError('conflict', excluded)
+  // A repeated command tells whether the interrupted one has upgraded this host.
+  if (hosts.some(({ left, version }) => !left && isBelowFloor(version)))
+    context.err.line(`this host runs ${hosts.find(({ id }) => id === self)?.version}`)
   refuseOldHosts(hosts)
   return gateway
 }

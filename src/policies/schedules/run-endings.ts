@@ -2,7 +2,7 @@
 import type { Table } from '../../cluster/store/table.ts'
 import { explainFailingSlot } from '../../scheduler/jobs/failing-run.ts'
 import { MAX_LISTED_RUNS } from '../../scheduler/jobs/scheduled-runs.ts'
-import { quorumMargin } from '../../scheduler/liveness.ts'
+import { isOutvoted } from '../../scheduler/liveness.ts'
 import { getRecord, putRecord } from '../../scheduler/records/define-record.ts'
 import { runLogCodec, runRequestCodec } from '../../scheduler/records/kinds.ts'
 import { currentReport, type Slot } from '../../scheduler/slots.ts'
@@ -26,7 +26,7 @@ export const listRunEndings = (table: Table, view: ClusterView): RunEnding[] =>
     const ending = { replicaKey, id: run.id, at: 0 }
     if (run.state !== 'running') return details.output ? [] : ending
     // The majority starts the next run elsewhere, unless the job's data is here.
-    if (needsQuorum(spec) && !spec.placement.has_data && quorumMargin(view.liveness) < 0)
+    if (needsQuorum(spec) && !spec.placement.has_data && isOutvoted(view.state, view.liveness))
       return { ...ending, stopReason: 'its host was cut off from the majority' }
     const [first] = [findTimeout(slot, details.beganAt), findReplacement(slot, table, view)]
       .flatMap((stop) => stop ?? [])

@@ -3,7 +3,7 @@
 import type { Advice } from '../../lib/steps.ts'
 import { folderName, toConvertStep } from '../../spec/service/folder-conversion.ts'
 import { isJob } from '../../spec/service/service-spec.ts'
-import { quorumMargin } from '../liveness.ts'
+import { isOutvoted } from '../liveness.ts'
 import { isAtRest, type Slot } from '../slots.ts'
 import { type ClusterState, hostName } from '../state.ts'
 import type { ClusterView } from '../view.ts'
@@ -105,7 +105,7 @@ export const findFailoverRisk = (replica: VolumeUser, hostId: string, state: Clu
 }
 
 const inMinority: HoldRule = ({ state, liveness, replica, hostId }) => {
-  const risk = quorumMargin(liveness) < 0 && findFailoverRisk(replica, hostId, state)
+  const risk = isOutvoted(state, liveness) && findFailoverRisk(replica, hostId, state)
   if (!risk) return undefined
   return {
     awaits: 'more than half of the hosts to be reachable',

@@ -23,10 +23,17 @@ export const isBelowFloor = (version: string | undefined): boolean =>
 export const isOldHost = (host: { engineLabels: Record<string, string> } | undefined): boolean =>
   host !== undefined && isBelowFloor(host.engineLabels[VERSION_LABEL])
 
-export const describeOldHosts = (names: readonly string[]): Required<Advice> => ({
+export const describeOldHosts = (
+  names: readonly string[],
+  addresses: readonly string[] = ['ssh://USER@HOST'],
+): Required<Advice> => ({
   text: `the Serfnode on ${names.join(', ')} is older than ${VERSION_FLOOR}, and cannot work beside this one`,
   steps: [
-    { text: 'run on that host, and on every other as old', command: 'docker stop serfnode-host' },
-    { text: 'then for each', command: 'serfnode -H ssh://USER@HOST upgrade', is_local: true },
+    { text: 'first run on every host that old', command: 'docker stop serfnode-host' },
+    ...addresses.map((address) => ({
+      text: addresses.length > 1 ? 'then' : 'then for each',
+      command: `serfnode -H ${address} upgrade`,
+      is_local: true,
+    })),
   ],
 })

@@ -5,10 +5,16 @@ import type { Command } from '../../../src/cli/command.ts'
 import { requireCluster, saveCluster } from '../../../src/connect/clusters/cluster-store.ts'
 import { toSshError } from '../../../src/drivers/docker/endpoint/ssh-failure.ts'
 import { untilAborted } from '../../../src/lib/time.ts'
+import { LABEL } from '../../../src/runtime/labels.ts'
 import { untilEqual } from '../../support/eventually.ts'
 import { createLaptop, type Laptop, namedHost } from './laptop.ts'
 
 const never = () => new Promise<never>(() => {})
+
+const downgrade = async ({ docker, node, startNode }: Laptop['h1'], isStopped: boolean) => {
+  await docker.removeContainer(node, { force: true })
+  await startNode({ [LABEL.image]: '1.9.4' }, isStopped)
+}
 
 describe('a remembered cluster', () => {
   const FAULTS: Record<string, (laptop: Laptop) => unknown> = {
@@ -27,6 +33,7 @@ describe('a remembered cluster', () => {
       h1.placement['hosts'] = [namedHost('h1'), ...others]
     },
     'was reinstalled': ({ h1 }) => h1.docker.removeContainer(h1.node, { force: true }),
+    'is below the floor': ({ h1 }) => downgrade(h1, false),
     'was removed': ({ h1 }) => Object.assign(h1.placement, { excluded: 'removed' }),
     'is in a cluster without a name': ({ h1 }) =>
       Object.assign(h1.placement, { hosts: [namedHost('h1', { labels: {} })] }),
@@ -71,6 +78,18 @@ describe('a remembered cluster', () => {
     Object.assign(faults, { h1: 'timed out', h2: 'Host key verification failed', h3: 'timed out' })
     const { code, stderr } = await command('-c shop rebalance')
     assert.match(stderr, /shop can be used\n +h1: .*not answer.*\n +h2: .*key is not known/)
+    assert.equal(code, 1)
+  })
+
+  test('names its hosts below the floor, with a command for each, and never says to start one', async (t) => {
+    const { faults, h1, h2, command } = await createLaptop(t)
+    await Promise.all([downgrade(h1, true), downgrade(h2, false)])
+    faults['h3'] = 'timed out'
+    const { code, stderr } = await command('-c shop rebalance')
+    assert.match(
+      stderr,
+      /on h1, h2 is older.*\n.*docker stop.*\n.*: serfnode -H ssh:..root@h1 upgrade\n.*root@h2 upgrade\n$/,
+    )
     assert.equal(code, 1)
   })
 

@@ -188,12 +188,7 @@ describe('a project in production on two hosts of version 1.1.0', { skip: noLab(
     assert.match(await upgradeStopped(h1, NEW_IMAGE), /still to upgrade like this: h2/)
     await assert.rejects(run(h1, 'up', '-f', SHOP_FILE), WAY_OUT)
     await h2.docker('start', 'serfnode-host')
-    await untilEqual(async () => {
-      const members: { name: string; status: string }[] = JSON.parse(
-        await run(h1, 'members', '--json'),
-      )
-      return members.filter(({ status }) => status === 'alive').map(({ name }) => name)
-    }, ['h1', 'h2'])
+    await untilMatch(() => run(h1, 'members', '--status', 'alive', '--json'), /"name": "h2"/)
     await assert.rejects(run(h1, 'upgrade'), WAY_OUT)
     assert.match(await runForMessages(h1, 'ps', '--services'), WAY_OUT)
     assert.doesNotMatch(await h1.docker('ps', '--format', '{{.Names}}'), /shop-files/)

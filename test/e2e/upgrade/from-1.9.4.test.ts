@@ -14,7 +14,7 @@ import { noLab } from '../../support/lab/requirements.ts'
 import { replicasOn, run, SHOP_FILE, serving } from '../../support/lab/shop.ts'
 import { installSshKey, openSsh } from '../../support/lab/ssh.ts'
 import { buildRelease, RELEASES, type Release } from '../../support/released.ts'
-import { command, stopNodes, WAY_OUT } from './steps.ts'
+import { command, stopNodes } from './steps.ts'
 
 const OLD_IMAGE = 'sntest-from-1.9.4-old'
 const ENV = { HOME: '/srv/home/root', TMPDIR: '/srv' }
@@ -42,8 +42,15 @@ const shopFile = (text: string) => ({
     site: { ...withPage(text, 'shop.test'), ...placed('node.hostname == h2') },
     db: DB,
     orders: { ...serving('orders'), image: BASE, volumes: ['orders:/orders'] },
+    ledger: { ...serving('ledger'), image: BASE, volumes: ['ledger:/ledger'] },
   },
-  volumes: { rows: {}, orders: { 'x-serfnode': { standby: '24h' } } },
+  volumes: {
+    rows: {},
+    orders: { 'x-serfnode': { standby: '24h' } },
+    ledger: {
+      'x-serfnode': { standby: { every: '1m', host: 'h2', failover: { max_loss: '1h' } } },
+    },
+  },
 })
 
 describe('a site on three hosts of 1.9.4, one of which never returns', { skip: noLab() }, () => {
@@ -86,10 +93,11 @@ describe('a site on three hosts of 1.9.4, one of which never returns', { skip: n
     await laptop.write('/srv/shop/static/page', 'copied')
     const { services, volumes, ...rest } = shopFile('draft')
     const orders = { ...services.orders, ...placed('node.hostname == h3') }
+    const ledger = { ...services.ledger, ...placed('node.hostname == h1') }
     const first = {
       ...rest,
-      services: { ...services, orders },
-      volumes: { ...volumes, orders: {} },
+      services: { ...services, orders, ledger },
+      volumes: { ...volumes, orders: {}, ledger: {} },
     }
     await laptop.write(SHOP_FILE, JSON.stringify(first))
     await old(...SHOP, 'up', '-f', SHOP_FILE)
@@ -98,6 +106,7 @@ describe('a site on three hosts of 1.9.4, one of which never returns', { skip: n
     await laptop.write(SHOP_FILE, JSON.stringify(shopFile('site')))
     await old(...SHOP, 'up', '-f', SHOP_FILE)
     await untilMatch(() => old(...SHOP, 'volume', 'ls'), /shop_orders\.standby/)
+    await untilMatch(() => old(...SHOP, 'volume', 'ls'), /shop_ledger\.standby/)
     await old(...SHOP, 'volume', 'copy', 'shop/orders')
     await old(...SHOP, 'volume', 'export', 'shop', '--output', ARCHIVE)
     await laptop.write(ROOT_FILE, `${await old(...SHOP, 'ingress', 'root')}\n`)
@@ -112,7 +121,10 @@ describe('a site on three hosts of 1.9.4, one of which never returns', { skip: n
   })
 
   test('is refused in the remembered cluster, and upgraded as the refusal says', async () => {
-    await assert.rejects(onShop('upgrade'), WAY_OUT)
+    await assert.rejects(
+      onShop('upgrade'),
+      /on h[12], h[12] is older.*docker stop serfnode-host.*-H ssh:..root@[\d.]+ upgrade/s,
+    )
     await stopNodes(hosts)
     for (const { address } of hosts) {
       const { code, stdout, stderr } = await commandOn(
@@ -122,6 +134,8 @@ describe('a site on three hosts of 1.9.4, one of which never returns', { skip: n
       )
       assert.equal(code, 0, stderr)
       assert.match(stdout, new RegExp(`^h\\d: 1.9.4 -> ${VERSION}\\nh\\d runs ${VERSION}\\n$`))
+      // The first host stays alone until it has given up on the others, and must not stop `ledger` then.
+      await untilMatch(() => run(lab.host('h1'), 'host', 'ls'), /^h3 +unreachable/m)
     }
     await untilEqual(() => replicasOn(hosts), replicas)
   })

@@ -44,6 +44,26 @@ describe('automatic failover', () => {
     assert.equal(sim.host('h2').view?.liveness.get('h1'), 'down')
   })
 
+  test('is not feared by the first host that is upgraded from below the floor', async () => {
+    const sim = await deploy()
+    for (const id of ['h2', 'h3'])
+      Object.assign(sim.host(id), { engineLabels: engineLabelsOf('1.9.4'), wakeAt: 0 })
+    await sim.run(2_000)
+    for (const id of ['h2', 'h3']) sim.host(id).isOn = false
+    sim.host('h1').boot()
+    await assertNone(sim)
+    assert.deepEqual([sim.where('db'), sim.starts.length], [['h1'], 1])
+  })
+
+  test('is feared by a host that is cut off from the upgraded ones', async () => {
+    const sim = await deploy(4)
+    Object.assign(sim.host('h4'), { engineLabels: engineLabelsOf('1.9.4'), wakeAt: 0 })
+    await sim.run(2_000)
+    sim.host('h4').isOn = false
+    sim.inject('partition', 'h1')
+    await sim.servesOn('', 20_000)
+  })
+
   test('does not follow reboots that are each shorter than its delay', async () => {
     const sim = await deploy()
     for (const _boot of [1, 2]) {
