@@ -4,8 +4,14 @@ import { pathToFileURL } from 'node:url'
 import { build, type Plugin } from 'esbuild'
 import type { Mutant } from './find-mutants.ts'
 
-/** Most tests load these. Other packages stay outside the bundle, where they find their files. */
-const BUNDLED_PACKAGES = ['commander', 'valibot', 'yaml']
+/** Most tests load these, and `require` would lose a default export. Other packages stay outside the bundle, where they find their files. */
+const BUNDLED_PACKAGES = [
+  'commander',
+  'fast-string-truncated-width',
+  'fast-string-width',
+  'valibot',
+  'yaml',
+]
 
 /**
  * Compiles the tests into the script `mutants.js` in `root`, with all mutants behind a switch. Unlike

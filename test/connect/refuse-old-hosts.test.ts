@@ -1,10 +1,14 @@
 import assert from 'node:assert/strict'
 import { describe, type TestContext, test } from 'node:test'
+import { type OldHostError, refuseOldHosts } from '../../src/connect/nodes/refuse-old-hosts.ts'
+import { formatHint } from '../../src/lib/command-error.ts'
 import { LABEL } from '../../src/runtime/labels.ts'
 import { createStockedHost, hostView } from '../cli/stocked-host.ts'
 
 const WAY_OUT =
   /is older than 1\.18\.0, and cannot work beside this one\n.*: docker stop serfnode-host\n.*: serfnode -H ssh:\/\/USER@HOST upgrade\n/
+
+const LAST_STEP = 'then for each: serfnode -H ssh://USER@HOST upgrade'
 
 const open = (t: TestContext) => createStockedHost(t, 'name: shop\nservices: {db: {image: db}}')
 
@@ -60,8 +64,11 @@ describe('another host below the floor', () => {
     await host.succeed('host rm h2 --yes')
   })
 
-  test('that has left is no obstacle', async (t) => {
-    const host = await beside(t, { state: 'gone', left: true })
-    assert.doesNotMatch((await host.command('upgrade --dry-run')).stderr, /older than/)
+  test('that has left is no obstacle, and one that answers is not offered for removal', () => {
+    refuseOldHosts([{ name: 'h2', state: 'gone', left: true }])
+    assert.throws(
+      () => refuseOldHosts([{ name: 'h2', state: 'up' }]),
+      ({ hint }: OldHostError) => formatHint(hint!, 'serfnode -c shop').endsWith(LAST_STEP),
+    )
   })
 })

@@ -14,7 +14,7 @@ import { toServiceViews } from '../../../src/views/service-view.ts'
 import { createStockedHost, hostView } from '../../cli/stocked-host.ts'
 import { createSimulation } from '../../scheduler/simulation.ts'
 
-const IMAGE = {
+export const IMAGE = {
   Id: 'sha256:1',
   Architecture: 'amd64',
   RepoDigests: [],

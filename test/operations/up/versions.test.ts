@@ -11,7 +11,7 @@ import { FAILOVER, withStandby } from '../../policies/custody/simulated-custody.
 import { spec } from '../../runtime/replicas/fixtures.ts'
 import { capabilitiesOf, type HostVersion } from '../../support/host-versions.ts'
 import { requiredCapabilities } from '../../support/required-capabilities.ts'
-import { openShop } from './previewed-shop.ts'
+import { IMAGE, openShop } from './previewed-shop.ts'
 import { firstRefusal, listWarnings } from './verdicts.ts'
 
 const host = (name: string, version: HostVersion, changes: Partial<HostView> = {}): HostView => ({
@@ -84,6 +84,8 @@ describe('up on a host whose node it has started in an older version', () => {
     const shop = await openShop(t)
     await shop.docker.removeContainer('serfnode-host', { force: true })
     await shop.startNode({ [LABEL.byUp]: '1' })
+    const image = { ...IMAGE, Config: { ...IMAGE.Config, Labels: { [LABEL.image]: '99.0.0' } } }
+    Object.assign(shop.docker, { inspectImage: async () => image })
     return shop
   }
 
