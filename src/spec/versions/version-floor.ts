@@ -29,7 +29,7 @@ export const describeOldHosts = (
 ): Required<Advice> => ({
   text: `the Serfnode on ${names.join(', ')} is older than ${VERSION_FLOOR}, and cannot work beside this one`,
   steps: [
-    { text: 'first run on every host that old', command: 'docker stop serfnode-host' },
+    { text: 'run on that host, and on every other as old', command: 'docker stop serfnode-host' },
     ...addresses.map((address) => ({
       text: addresses.length > 1 ? 'then' : 'then for each',
       command: `serfnode -H ${address} upgrade`,

@@ -14,6 +14,7 @@ import { withoutCluster } from '../../../src/scheduler/host-removal.ts'
 import { putRecord } from '../../../src/scheduler/records/define-record.ts'
 import { custodyCodec, handoverCodec } from '../../../src/scheduler/records/kinds.ts'
 import type { ClusterView } from '../../../src/scheduler/view.ts'
+import { engineLabelsOf } from '../../support/host-versions.ts'
 import { FAILOVER, simulateCustody, withData, withStandby } from './simulated-custody.ts'
 
 const [ID, OTHER_ID] = ['20270115-020011-ab12', '20270116-020011-cd34']
@@ -34,7 +35,12 @@ const viewOf = ({
     state: {
       ...withoutCluster({ hostSpecs: new Map() } as never),
       services: new Map([['shop/db', { spec }]]),
-      hosts: new Map(['h1', 'h2', 'h3'].map((name) => [name, { name, data: [] }])),
+      hosts: new Map(
+        ['h1', 'h2', 'h3'].map((name) => [
+          name,
+          { name, data: [], engineLabels: engineLabelsOf('current') },
+        ]),
+      ),
       custody: {
         handovers: [],
         done: new Set(),
