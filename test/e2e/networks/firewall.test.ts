@@ -151,6 +151,8 @@ describe('two hosts of version 1.1.0 behind a firewall', { skip: noLab() }, () =
 
   test("a host with a user's container on the old network keeps serving, and warns", async () => {
     await h2.docker('run', '-d', '--name', 'mine', '--network', 'serfnode', BASE, 'sleep', '1d')
+    // As the manual says, since a forwarded visitor has no private address.
+    await shell(h1, 'iptables -w -I DOCKER-USER -s 192.88.99.0/24 -j RETURN')
     await removeNodeOfH2()
     await startNodeOnH2(NEW_IMAGE)
     await untilMatch(() => run(h1, 'ps', '--services'), /do not protect.* container mine off/s)
