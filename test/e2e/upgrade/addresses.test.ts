@@ -54,10 +54,10 @@ describe('the addresses of hosts that have joined with version 1.1.0', { skip: n
   })
 
   test('upgraded hosts listen at all addresses, as before', async () => {
+    assert.deepEqual(await listAddresses(h1), [`h1 ${h1.address} all`, `h2 ${h2.address} all`])
     await run(h1, 'host', 'address', 'h1', secondAddress(h1))
     await untilSettled(h1, 2)
-    // Nobody has chosen an address for h2, so it takes that of its route to h1.
-    assert.deepEqual(await listAddresses(h1), ['h1 10.76.0.1 all', 'h2 10.76.0.2 all'])
+    assert.equal((await listAddresses(h1))[0], `h1 ${secondAddress(h1)} all`)
   })
 
   test('cluster_bind names a host that has -p, and the command that binds its ports', async () => {

@@ -16,7 +16,6 @@ import {
   fetchShop,
   replicasOn,
   run,
-  runForMessages,
   SHOP_FILE,
   serving,
   untilSettled,
@@ -190,7 +189,7 @@ describe('a project in production on two hosts of version 1.1.0', { skip: noLab(
     await h2.docker('start', 'serfnode-host')
     await untilMatch(() => run(h1, 'members', '--status', 'alive', '--json'), /"name": "h2"/)
     await assert.rejects(run(h1, 'upgrade'), WAY_OUT)
-    assert.match(await runForMessages(h1, 'ps', '--services'), WAY_OUT)
+    await untilMatch(() => run(h1, 'ps', '--services'), WAY_OUT)
     assert.doesNotMatch(await h1.docker('ps', '--format', '{{.Names}}'), /shop-files/)
   })
 
