@@ -5,6 +5,7 @@ import { type CertificateStatus, describeCertificates } from '../scheduler/ingre
 import { readLocalRoot } from '../scheduler/ingress/local-authority.ts'
 import { listProxies } from '../scheduler/ingress/proxies.ts'
 import {
+  readRoutes,
   readStoredRoutes,
   resolveRoutes,
   routeOwner,
@@ -12,7 +13,7 @@ import {
 } from '../scheduler/ingress/routes.ts'
 import { readIngressSettings } from '../scheduler/ingress/settings.ts'
 import type { ClusterView } from '../scheduler/view.ts'
-import { routeUrl } from '../spec/ingress/routes.ts'
+import { isGuarded, routeUrl } from '../spec/ingress/routes.ts'
 import type { IngressSettings } from '../spec/ingress/settings.ts'
 import type { CertificateView, IngressView, ProxyView, UrlView } from './schema/ingress.ts'
 import { isUsable } from './text/url-texts.ts'
@@ -41,9 +42,13 @@ export const toIngressView = (
     const certificate = toCertificateView(status)
     return { ...identify(route, ports), hosts: isUsable(certificate) ? hosts : [], certificate }
   }
+  const guarded = new Set(readRoutes(table, view.state).filter(isGuarded).map(routeUrl))
   const urls = [
     ...served.flatMap((route) => [
-      toServed(route),
+      {
+        ...toServed(route),
+        ...(!isGuarded(route) && guarded.has(routeUrl(route)) && { earlier_guard: true as const }),
+      },
       ...(route.redirect_from ?? []).map((name) => ({
         ...toServed({ ...route, name, path: '' }),
         redirects_to: route.name,

@@ -118,13 +118,15 @@ const createProxyCheck = (project: string, limits: UrlRequest['limits']): Check 
   }
 }
 
-/** A first certificate, or that of a repeated order, has to be issued and then loaded. */
+/** A first certificate, or that of a repeated order, has to be issued and then loaded. So has the end of a guard. */
 const findAwaited = ({ urls, proxies }: IngressView): string | false => {
   const pending = urls.filter(
     ({ certificate }) =>
       certificate?.state === 'pending' || certificate?.failure?.retry === 'running',
   )
   if (pending.length > 0) return `the certificate of ${listNames(pending)}`
+  const guarded = urls.filter((url) => url.earlier_guard)
+  if (guarded.length > 0) return `the end of the earlier guard of ${listNames(guarded)}`
   const behind = proxies.filter((proxy) => isLive(proxy) && proxy.state !== 'current')
   return behind.length > 0 && `the proxy on ${listNames(behind)}`
 }
@@ -158,6 +160,11 @@ const assertNotTaken = (urls: readonly UrlView[]): void => {
 const listUrlWarnings = ({ urls, proxies }: IngressView, prefix: string): Set<string> =>
   new Set([
     ...proxies.filter(({ state }) => state !== 'current').map(describeProxy),
+    ...urls.flatMap(({ url, earlier_guard }) =>
+      earlier_guard
+        ? `${url} keeps its earlier guard until the last replica of that release is gone; see: ${prefix} ps`
+        : [],
+    ),
     ...urls.flatMap(({ name, certificate }) => {
       if (!certificate || (certificate.state === 'valid' && !certificate.failure)) return []
       const failure = describeOrder(certificate, prefix)

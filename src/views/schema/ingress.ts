@@ -43,6 +43,9 @@ const UrlSchema = v.strictObject({
   taken_by: v.optional(
     describedString('The `PROJECT/SERVICE` that had the URL first, and serves it.'),
   ),
+  earlier_guard: v.optional(
+    described(v.literal(true), 'It has the guard of an earlier release, which may still run.'),
+  ),
   hosts: described(
     v.array(v.string()),
     'The names of the hosts that have confirmed it. Empty while it lacks a valid certificate.',

@@ -113,6 +113,14 @@ describe('up', () => {
     )
   })
 
+  test('waits for the end of a removed guard, and says if it still holds', async () => {
+    const guarded = ingressView(['current'], [urlView({ earlier_guard: true })])
+    const ended = [guarded, guarded, ingressView(['outdated']), ingressView(['current'])]
+    assert.doesNotMatch((await follow(ended)).text, /warning/)
+    const { text } = await follow([guarded, guarded], { certificatesMs: 0 })
+    assert.match(text, /shop\.test keeps its earlier guard until/)
+  })
+
   test('waits until the proxies have dropped a removed URL', async () => {
     await follow([ingressView(['outdated'], []), ingressView(['current'], [])])
     await follow([undefined])

@@ -5,6 +5,7 @@ import { computeProxyDigest } from '../../../src/scheduler/ingress/proxy-digest.
 import { readRoutes } from '../../../src/scheduler/ingress/routes.ts'
 import { rollbackService } from '../../../src/scheduler/releases/roll-back.ts'
 import { isGuarded } from '../../../src/spec/ingress/routes.ts'
+import { toIngressView } from '../../../src/views/ingress-view.ts'
 import { openRoutedHost, routed } from './routed-host.ts'
 
 const ALLOW = 'allow: [192.0.2.1]'
@@ -114,6 +115,16 @@ describe('a guard that an update removes', () => {
       sim.run(20_000)
       assert.deepEqual(listGuarded(), [held])
     })
+
+  test('shows at its URL for as long as it holds', async (t) => {
+    const kept = guarded('c.test')
+    const { table, sim } = await update(t, `[${guarded('a.test')}, ${kept}]`, `[a.test, ${kept}]`)
+    const listHeld = () =>
+      toIngressView(table, sim.host('h1').view!, 0)?.urls.map((url) => url.earlier_guard)
+    assert.deepEqual(listHeld(), [true, undefined])
+    sim.run(20_000)
+    assert.deepEqual(listHeld(), [undefined, undefined])
+  })
 
   test('gives way at once to a new guard', async (t) => {
     const { table, sim } = await update(t, guarded('a.test'), '{ url: a.test, allow: [192.0.2.2] }')
