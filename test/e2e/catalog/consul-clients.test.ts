@@ -37,7 +37,12 @@ const shop = () => {
   const onFirstHost = { deploy: { placement: { constraints: ['node.hostname == h1'] } } }
   return {
     services: {
-      web: { ...serving('# web'), scale: 3, labels: routing.web.labels },
+      web: {
+        ...serving('# web'),
+        scale: 3,
+        labels: routing.web.labels,
+        'x-serfnode': { reachable_from: ['nodes'] },
+      },
       vault: { ...serving('# vault'), networks: ['back'] },
       prometheus: {
         ...monitoring.services.prometheus,

@@ -155,7 +155,7 @@ describe('the keys of ingress on two hosts', { skip: noLab() }, () => {
       /no control socket/,
     )
     const api = await h1.docker('exec', 'shop-web-1', ...asModule(READ_API))
-    assert.match(api, /^\/v1\/records\/work 403.*^\/v1\/nodes\/\S+\/hosts 200/ms)
+    assert.match(api, /^\/v1\/records\/work 403.*^\/v1\/nodes\/\S+\/projects 200/ms)
     const template = await h1.docker('exec', 'shop-web-1', 'cat', '/all')
     const script =
       'for id in $(docker ps -aq); do docker inspect $id; docker logs $id; done 2>&1; true'
