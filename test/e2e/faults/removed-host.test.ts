@@ -39,6 +39,7 @@ describe('a host that comes back after host rm', { skip: noLab() }, () => {
     await joinHosts(h2, [h1])
     await lab.kill('h2')
     await eventually(() => run(h1, 'host', 'rm', 'h2', '--yes'))
+    await run(h1, 'volume', 'forget', 'shop_data', '--yes')
     await up(h1, shop('new-word'))
     await run(h1, 'kv', 'put', 'password', 'new-word')
     await lab.boot('h2')
