@@ -108,7 +108,7 @@ describe('the URLs that up prints', { skip: noLab() }, () => {
     assert.equal(JSON.parse(stdout)[0].urls[0].problem, 'web redirects in a loop')
     assert.match(
       warnings[0] ?? '',
-      /^web also serves https:\/\/e\.test in plain HTTP, at port 8080 /,
+      /^web also serves https:\/\/e\.test in plain HTTP, at a port of every host/,
     )
   })
 })
