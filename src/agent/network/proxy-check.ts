@@ -19,12 +19,13 @@ type ProxyCheckOptions = {
   /** Called when the set of unreachable proxies changes. */
   onUnreachable(addresses: ReadonlySet<string>): void
   onProblem(topic: string, problem: string | undefined): void
+  log: Logger
   signal: AbortSignal
 }
 
 /** Reports unreachable proxies of live members, and closes connections to those of dead ones. */
 export const checkRemoteProxies = async (options: ProxyCheckOptions): Promise<void> => {
-  const { names, onUnreachable, onProblem, signal } = options
+  const { names, onUnreachable, onProblem, log, signal } = options
   const canConnect = (address: string) => canConnectTcp(address, CONNECT_TIMEOUT_MS, signal)
   let previous: ReadonlySet<string> = new Set()
   while (!signal.aborted) {
@@ -54,6 +55,7 @@ export const checkRemoteProxies = async (options: ProxyCheckOptions): Promise<vo
       ({ server }) =>
         server === '' || server.endsWith(':0') || proxies.has(server) ? undefined : server,
       async (address) => !(await canConnect(address)),
+      log,
     ).catch(() => {
       // The local proxy is not running. The next check tries again.
     })
@@ -84,12 +86,11 @@ export const createLostMemberCheck = (log: Logger) => {
       return !signal.aborted && results.every((result) => result === 'silent')
     }
     // It fails if the local proxy is not running. The next check tries again.
-    const closed = await closeDeadSessions(
+    await closeDeadSessions(
       ({ client, server }) => [client, splitHostPort(server).host].find((ip) => lost.has(ip)),
       isSilent,
-    ).catch(() => [])
-    for (const ip of closed)
-      log.info({}, `closed the proxy's connections with ${ip}, which does not answer`)
+      log,
+    ).catch(() => {})
   }
 
   return {

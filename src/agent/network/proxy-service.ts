@@ -6,6 +6,7 @@ import { mkdir } from 'node:fs/promises'
 import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { readFileIfExists, writeAtomic } from '../../lib/files.ts'
+import type { Logger } from '../../lib/log.ts'
 import { pollUntil } from '../../lib/time.ts'
 import type { HaproxyBackend, ProxySpec } from '../../network/proxy/haproxy-backends.ts'
 import { renderHaproxyConfig } from '../../network/proxy/haproxy-config.ts'
@@ -139,14 +140,14 @@ type ProxySession = { client: string; server: string }
 /**
  * Closes open connections with peers that are gone, on which the other end would otherwise wait.
  * `findSuspect` returns the address of a session's peer if that is in doubt, and `isDead` decides.
- * Returns the addresses whose connections it has closed.
  */
 export const closeDeadSessions = async (
   findSuspect: (session: ProxySession) => string | undefined,
   isDead: (address: string) => Promise<boolean>,
-): Promise<string[]> => {
+  log: Logger,
+): Promise<void> => {
   // HAProxy has never run. Checking the socket is cheaper than asking s6, which starts a process.
-  if (!existsSync(MASTER_SOCKET)) return []
+  if (!existsSync(MASTER_SOCKET)) return
   const workers = parseWorkerPids(await sendCommands(['show proc'], MASTER_SOCKET))
   const listSuspectSessions = async () => {
     const sessions = []
@@ -163,12 +164,13 @@ export const closeDeadSessions = async (
   const suspects = [...new Set((await listSuspectSessions()).map(({ address }) => address))]
   const verdicts = await Promise.all(suspects.map(isDead))
   const dead = suspects.filter((_, index) => verdicts[index])
-  if (dead.length === 0) return []
+  if (dead.length === 0) return
   // List the sessions again: the check took seconds, and HAProxy reuses session ids.
   for (const { worker, id, address } of await listSuspectSessions()) {
     if (dead.includes(address)) await sendToWorker(worker, `shutdown session ${id}`)
   }
-  return dead
+  for (const address of dead)
+    log.info({}, `closed the proxy's connections with ${address}, which does not answer`)
 }
 
 const sendToWorker = (worker: string, command: string): Promise<string> =>

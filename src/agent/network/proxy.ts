@@ -145,6 +145,7 @@ export const createNodeProxy = (context: NodeContext) => {
         wake.now()
       },
       onProblem,
+      log,
       signal,
     })
 
