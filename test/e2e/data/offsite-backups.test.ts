@@ -128,6 +128,8 @@ describe('off-site backups of a shop on three hosts', { skip: noLab() }, () => {
 
   test('the first backup is read back, and plain restic and tar find both hosts at one moment in it', async () => {
     assert.match(await follow('serfnode what-if'), /shop has no good backup/)
+    // `up` has connected to the ledger's port, which counts as a request.
+    await inService('ledger', ': >/ledger/count')
     await webHost.docker('exec', '-d', 'shop-web-1', 'bash', '-c', COUNTER)
     await eventually(() => inService('web', 'test -s /media/count'))
     assert.match(
