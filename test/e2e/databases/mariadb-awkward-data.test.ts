@@ -122,7 +122,8 @@ describe('backup: mariadb', () => {
     await sql(
       writer,
       `ALTER USER clerk IDENTIFIED BY 'new'; GRANT ALL ON *.* TO clerk; CREATE USER newer; CREATE ROLE later;
-      GRANT SELECT ON shop.* TO PUBLIC; CREATE DATABASE newer; DELETE FROM shop.orders`,
+      GRANT SELECT ON shop.* TO PUBLIC; CREATE DATABASE newer; DELETE FROM shop.orders;
+      CREATE TABLE shop.newer (id INT PRIMARY KEY)`,
     )
     await docker(
       'exec',

@@ -1,13 +1,11 @@
 // @test tier=slow needs=docker
-// The commands of docs/data/mariadb.md and backups.md that move data by a dump.
+// The commands of docs/data/mariadb.md that move data by a dump.
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { parse } from 'yaml'
 import { DIST, ROOT } from '../../../scripts/setup/paths.ts'
-import { snippet } from '../../support/docs.ts'
 import { MARIADB } from '../../support/lab/mariadb-recipe.ts'
 import {
   openReplicatedDatabase,
@@ -79,15 +77,6 @@ describe('a dump of the MariaDB recipe', { skip: noLab() }, () => {
     await app.serfnode('down', 'db')
     await shell("sed -i 's/ next:/ mariadb:/' mariadb/compose.yaml")
     await app.serfnode('up')
-    assert.equal(await listTables(), 'entries')
-  })
-
-  test('by the commands for a single server also removes a table that is newer', async () => {
-    const { services } = parse(snippet('data/backups.md', 'MariaDB and MySQL', 'yaml'))
-    const { dump, restore } = services.db['x-serfnode'].backup
-    const script = `${dump} >/tmp/dump; mariadb app -e 'create table newer (id int primary key)'; ${restore} </tmp/dump`
-    await app.serfnode('stop', 'client')
-    await app.serfnode('exec', '-T', 'db', 'sh', '-ec', script.replaceAll('$$', '$'))
     assert.equal(await listTables(), 'entries')
   })
 })
