@@ -38,6 +38,7 @@ const setUp = (changes: Partial<HostNetworkOptions> = {}) => {
     open: [],
   }
   const network = createHostNetwork({
+    allowsPortTable: true,
     net,
     router: {
       apply: (config) => configs.push(config),

@@ -62,12 +62,15 @@ const renderIsolation = ({ uplink, subnets }: RouterLayout): string[] => [
   ]),
 ]
 
-/** The host has sent the answer to a stand-in here. Conntrack must see it as the replica wrote it. */
-const renderOutsiderReturn = ({ subnets }: RouterLayout): string[] =>
+/**
+ * The host has sent the answer to a stand-in here. Conntrack must see it as the replica wrote it.
+ * The kernel refuses this rule to a rootless engine, which has no stand-ins.
+ */
+const renderOutsiderReturn = ({ subnets, outsiderBackends }: RouterLayout): string[] =>
   chain('outsider_return', [
     'type filter hook prerouting priority raw + 1',
     ...ruleForEachFamily(
-      subnets.flatMap(({ interfaceAt }) => interfaceAt ?? []),
+      outsiderBackends ? subnets.flatMap(({ interfaceAt }) => interfaceAt ?? []) : [],
       (_, set) =>
         `ip dscp ${OUTSIDER_TAG} ip daddr ${set} ip daddr set ${ROUTER_STAND_IN} ip dscp set 0`,
     ),
@@ -109,7 +112,7 @@ const renderSourceNat = (
     `oifname ${TUNNEL} goto to_tunnel`,
     ...hairpinRules,
     ...ruleForEachFamily(
-      outsiderBackends,
+      outsiderBackends ?? [],
       (_, set) => `ip dscp ${OUTSIDER_TAG} ip daddr ${set} snat ip to ${ROUTER_STAND_IN}`,
     ),
     // A local backend would answer the client directly, from an address that the client did not call.

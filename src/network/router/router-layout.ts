@@ -43,7 +43,7 @@ export type RouterLayout = {
   /** `peer` is the public key of the host that has the address. */
   remote: { address: string; subnet: Subnet; peer: string }[]
   masqueraded: string[]
-  outsiderBackends: string[]
+  outsiderBackends: string[] | undefined
   hairpins?: RouterHairpins | undefined
 }
 
@@ -76,7 +76,7 @@ export const toRouterLayout = (config: RouterConfig, uplink: RouterUplink): Rout
     virtual: uniqueByAddress(virtual),
     remote: uniqueByAddress(remote),
     masqueraded: validAddresses(config.masqueraded ?? []),
-    outsiderBackends: validAddresses(config.outsiderBackends ?? []),
+    outsiderBackends: config.outsiderBackends && validAddresses(config.outsiderBackends),
     hairpins: config.hairpins && areValid(config.hairpins) ? config.hairpins : undefined,
   }
 }

@@ -45,6 +45,11 @@ describe("the router's files", () => {
     ])
   })
 
+  test('rewrite no packet on a lone host without a port table, since a rootless engine may not', () => {
+    assert.doesNotMatch(render({})['rules.nft'] ?? '', /addr set /)
+    assert.match(render({ outsiderBackends: [] })['rules.nft'] ?? '', /daddr set 192\.88\.99\.4/)
+  })
+
   test('route the addresses of a network that this host lacks, but hold none of them', () => {
     const { addresses, backends } = render({
       networks: [ABSENT],

@@ -14,6 +14,7 @@ import { createLostPeerWatch } from '../../../network/tunnel/lost-peers.ts'
 import { createSilentPeerWatch } from '../../../network/tunnel/silent-peers.ts'
 import { LABEL } from '../../../runtime/labels.ts'
 import { supervisePorts } from '../../../runtime/ports/supervise-ports.ts'
+import { findTableObstacle } from '../../../runtime/ports/table-helper.ts'
 import { REPLICA_NETWORK } from '../../../runtime/replicas/replica-network.ts'
 import { readIngressSettings } from '../../../scheduler/ingress/settings.ts'
 import { DNS_DIR } from '../../node/paths.ts'
@@ -100,6 +101,7 @@ export const openHostNetwork = async (context: HostContext) => {
     lostPeers: createLostPeerWatch({ check: (peer) => checkPeer(router.exec, peer), log, signal }),
     names,
     portSupervisor,
+    allowsPortTable: !(await findTableObstacle(docker)),
     ingressSettings: () => readIngressSettings(table),
     savedFacts: saved.hosts.get(self)?.network,
     onDrainChange: wakeReplicas,
