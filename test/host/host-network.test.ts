@@ -38,7 +38,6 @@ const setUp = (changes: Partial<HostNetworkOptions> = {}) => {
     open: [],
   }
   const network = createHostNetwork({
-    allowsPortTable: true,
     net,
     router: {
       apply: (config) => configs.push(config),

@@ -66,7 +66,6 @@ export type HostNetworkOptions = {
   lostPeers: ReturnType<typeof createLostPeerWatch>
   names: Pick<HostNames, 'update' | 'keepMemberAddress'>
   portSupervisor: PortSupervisor
-  allowsPortTable: boolean
   ingressSettings(): IngressSettings
   /** What this host reported before the agent started. */
   savedFacts: HostNetworkFacts | undefined
@@ -132,7 +131,7 @@ export const createHostNetwork = (options: HostNetworkOptions) => {
       findAnsweringTransits(view, id, applied),
     )
     lastView = view
-    const hasPortTable = options.allowsPortTable && portSupervisor.tableProblem() === undefined
+    const hasPortTable = portSupervisor.tableProblem() === undefined
     planned = planRouter(topology, { ...context, hasPortTable })
     const drains = listDroppedDrains(view, topology)
     router.apply({ ...planned, drains, ...(tunnelConfig && { tunnel: tunnelConfig }) })

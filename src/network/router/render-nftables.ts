@@ -14,14 +14,15 @@ const NEIGHBOR_DISCOVERY = 'icmpv6 type { nd-neighbor-solicit, nd-neighbor-adver
  * The router's table, as one transaction. Its chains and named sets are always the same and are only
  * emptied of rules, so no packet passes unfiltered, and connections and their retries go on.
  */
-export const renderNftables = (layout: RouterLayout): string[] => [
+export const renderNftables = (layout: RouterLayout, allowsTable = false): string[] => [
   'table inet router',
   'flush table inet router',
   'table inet router {',
   ...[
     ...COUNTER_SETS,
     ...renderIsolation(layout),
-    ...renderOutsiderReturn(layout),
+    // The kernel refuses this rule to a rootless engine.
+    ...renderOutsiderReturn(allowsTable ? layout.subnets : []),
     ...renderBalancing(layout),
     ...renderInput(layout),
     ...renderSourceNat(layout, renderHairpins(layout).snat),
@@ -62,15 +63,12 @@ const renderIsolation = ({ uplink, subnets }: RouterLayout): string[] => [
   ]),
 ]
 
-/**
- * The host has sent the answer to a stand-in here. Conntrack must see it as the replica wrote it.
- * The kernel refuses this rule to a rootless engine, which has no stand-ins.
- */
-const renderOutsiderReturn = ({ subnets, outsiderBackends }: RouterLayout): string[] =>
+/** The host has sent the answer to a stand-in here. Conntrack must see it as the replica wrote it. */
+const renderOutsiderReturn = (subnets: readonly Subnet[]): string[] =>
   chain('outsider_return', [
     'type filter hook prerouting priority raw + 1',
     ...ruleForEachFamily(
-      outsiderBackends ? subnets.flatMap(({ interfaceAt }) => interfaceAt ?? []) : [],
+      subnets.flatMap(({ interfaceAt }) => interfaceAt ?? []),
       (_, set) =>
         `ip dscp ${OUTSIDER_TAG} ip daddr ${set} ip daddr set ${ROUTER_STAND_IN} ip dscp set 0`,
     ),
@@ -112,7 +110,7 @@ const renderSourceNat = (
     `oifname ${TUNNEL} goto to_tunnel`,
     ...hairpinRules,
     ...ruleForEachFamily(
-      outsiderBackends ?? [],
+      outsiderBackends,
       (_, set) => `ip dscp ${OUTSIDER_TAG} ip daddr ${set} snat ip to ${ROUTER_STAND_IN}`,
     ),
     // A local backend would answer the client directly, from an address that the client did not call.

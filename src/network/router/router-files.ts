@@ -12,7 +12,7 @@ export const renderRouterFiles = (config: RouterConfig, uplink: RouterUplink): R
   const layout = toRouterLayout(config, uplink)
   const dnsFiles = Object.entries(renderUnbound(config.views, layout, uplink.node))
   return {
-    'rules.nft': toText(renderNftables(layout)),
+    'rules.nft': toText(renderNftables(layout, uplink.allowsTable)),
     addresses: toText(renderAddresses(layout)),
     backends: toText(renderBackends(layout)),
     ...Object.fromEntries(dnsFiles.map(([name, lines]) => [name, toText(lines)])),

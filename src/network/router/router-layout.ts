@@ -24,6 +24,8 @@ export type RouterUplink = {
   subnet: string
   /** The node's address. */
   node: string
+  /** The host's engine can have a port table. */
+  allowsTable?: boolean
 }
 
 export type Subnet = {
@@ -43,7 +45,7 @@ export type RouterLayout = {
   /** `peer` is the public key of the host that has the address. */
   remote: { address: string; subnet: Subnet; peer: string }[]
   masqueraded: string[]
-  outsiderBackends: string[] | undefined
+  outsiderBackends: string[]
   hairpins?: RouterHairpins | undefined
 }
 
@@ -76,7 +78,7 @@ export const toRouterLayout = (config: RouterConfig, uplink: RouterUplink): Rout
     virtual: uniqueByAddress(virtual),
     remote: uniqueByAddress(remote),
     masqueraded: validAddresses(config.masqueraded ?? []),
-    outsiderBackends: config.outsiderBackends && validAddresses(config.outsiderBackends),
+    outsiderBackends: validAddresses(config.outsiderBackends ?? []),
     hairpins: config.hairpins && areValid(config.hairpins) ? config.hairpins : undefined,
   }
 }

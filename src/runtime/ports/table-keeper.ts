@@ -6,11 +6,13 @@ import { isDockerError } from '../../drivers/docker/errors.ts'
 import { describeError } from '../../lib/errors.ts'
 import { backoffMs, monotonicNow } from '../../lib/time.ts'
 import type { PortTable } from '../../network/ports/port-route.ts'
-import { createTableHelper, findTableObstacle, type TableHelperDocker } from './table-helper.ts'
+import { createTableHelper, type TableHelperDocker } from './table-helper.ts'
 
 export type TableKeeperOptions = {
-  docker: TableHelperDocker & Pick<Docker, 'version' | 'info' | 'listNetworks'>
+  docker: TableHelperDocker & Pick<Docker, 'listNetworks'>
   image: string
+  /** Why the engine can have no table. */
+  obstacle: string | undefined
   renderTable(table: PortTable, bridges: readonly string[]): string
 }
 
@@ -21,7 +23,7 @@ const RETRY = { firstMs: 1_000, maxMs: 600_000 }
 /** Longer than any replica drains. */
 const RETIRED_MS = 600_000
 
-export const createTableKeeper = ({ docker, image, renderTable }: TableKeeperOptions) => {
+export const createTableKeeper = ({ docker, image, obstacle, renderTable }: TableKeeperOptions) => {
   const helper = createTableHelper(docker, image)
   /** Undefined while it is unknown what an earlier node has left. */
   let applied: PortTable | undefined
@@ -29,14 +31,8 @@ export const createTableKeeper = ({ docker, image, renderTable }: TableKeeperOpt
   let isUncertain = false
   let wanted = EMPTY_TABLE
   let failure: { reason: string; count: number; retryAt: number } | undefined
-  let engine: { obstacle: string | undefined } | undefined
   /** When an address last left the table. */
   let retiredAt = Number.NEGATIVE_INFINITY
-
-  const readObstacle = async (): Promise<string | undefined> => {
-    engine ??= { obstacle: await findTableObstacle(docker) }
-    return engine.obstacle
-  }
 
   const listBridges = async (): Promise<string[]> =>
     (await docker.listNetworks()).flatMap(
@@ -44,7 +40,7 @@ export const createTableKeeper = ({ docker, image, renderTable }: TableKeeperOpt
     )
 
   const apply = async (table: PortTable): Promise<void> => {
-    if (await readObstacle()) return
+    if (obstacle) return
     await helper.set(renderTable(table, await listBridges()))
     const remaining = backendsOf(table)
     if (!applied || backendsOf(applied).some((address) => !remaining.includes(address)))
@@ -72,17 +68,15 @@ export const createTableKeeper = ({ docker, image, renderTable }: TableKeeperOpt
     },
     /** Starts the helper ahead of a change that is expected soon. */
     prepare: (): void => {
-      if (failure) return
-      readObstacle()
-        .then((obstacle) => (obstacle ? undefined : helper.start()))
-        .catch(() => {
-          // The change itself reports the error.
-        })
+      if (failure || obstacle) return
+      helper.start().catch(() => {
+        // The change itself reports the error.
+      })
     },
     retryAt: (): number => failure?.retryAt ?? Number.POSITIVE_INFINITY,
     /** Why the wanted routes are not in effect. */
     problem: (): string | undefined =>
-      isEmptyTable(wanted) ? undefined : (engine?.obstacle ?? failure?.reason),
+      isEmptyTable(wanted) ? undefined : (obstacle ?? failure?.reason),
 
     isWanted: (): boolean => !isEmptyTable(wanted),
     /** The addresses that get new connections from the table, or still have some. */

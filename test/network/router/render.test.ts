@@ -47,7 +47,12 @@ describe("the router's files", () => {
 
   test('rewrite no packet on a lone host without a port table, since a rootless engine may not', () => {
     assert.doesNotMatch(render({})['rules.nft'] ?? '', /addr set /)
-    assert.match(render({ outsiderBackends: [] })['rules.nft'] ?? '', /daddr set 192\.88\.99\.4/)
+  })
+
+  test('return the answers to stand-ins on an engine with a port table, also while its update fails', () => {
+    const config = { networks: [NETWORK], virtualAddresses: [], views: [] }
+    const files = renderRouterFiles(config, { ...UPLINK, allowsTable: true })
+    assert.match(files['rules.nft'] ?? '', /daddr set 192\.88\.99\.4/)
   })
 
   test('route the addresses of a network that this host lacks, but hold none of them', () => {

@@ -30,10 +30,11 @@ export const openHostNetwork = async (context: HostContext) => {
   const { self, store, table } = context.identity
   const { docker, inspect } = engine
   const { router: address, gateway, subnet, node } = net
+  const obstacle = await findTableObstacle(docker)
   const router = openRouter({
     docker,
     image: inspect.Image,
-    uplink: { network: REPLICA_NETWORK, address, gateway, subnet, node },
+    uplink: { network: REPLICA_NETWORK, address, gateway, subnet, node, allowsTable: !obstacle },
     labels: { [LABEL.helper]: 'router' },
     onChange: () => {
       nameServers.onRouterChange()
@@ -86,6 +87,7 @@ export const openHostNetwork = async (context: HostContext) => {
     image: inspect.Image,
     createdAt: inspect.Created,
     router: net.router,
+    obstacle,
     renderTable: renderPortTable,
     onChange,
     log,
@@ -101,7 +103,6 @@ export const openHostNetwork = async (context: HostContext) => {
     lostPeers: createLostPeerWatch({ check: (peer) => checkPeer(router.exec, peer), log, signal }),
     names,
     portSupervisor,
-    allowsPortTable: !(await findTableObstacle(docker)),
     ingressSettings: () => readIngressSettings(table),
     savedFacts: saved.hosts.get(self)?.network,
     onDrainChange: wakeReplicas,
