@@ -191,6 +191,8 @@ describe('backups to a real S3 server', { skip: noLab() }, () => {
   })
 
   test('can go to a server with SFTP, with its key in a secret', async () => {
+    // sftp.yaml is merged into the project's file, which has the short timeout of the test before.
+    await deploy()
     const { key, knownHosts } = await openSsh(lab)
     const settings = snippet('reference/backups.md', 'Storage that needs a file', 'yaml').replace(
       'backup@203.0.113.50:/backups',
