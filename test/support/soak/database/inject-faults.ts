@@ -1,6 +1,7 @@
 // Carries out the faults of one round. They overlap, so the work on each host is put in a queue.
 import { readFile } from 'node:fs/promises'
 import { pause } from '../../../../src/lib/time.ts'
+import { eventually } from '../../eventually.ts'
 import { type LinkCut, partitionCuts } from '../../lab/faults.ts'
 import { listDescendants, sendSignal, suspendHost } from '../../lab/freeze.ts'
 import type { LabHost } from '../../lab/host.ts'
@@ -37,9 +38,12 @@ const createFaults = ({ app, recipe }: FaultStage): Record<ScheduledFault['kind'
     }
 
   const cuts = new Set<LinkCut[]>()
+  // A host that is just losing or getting power has no interface.
+  const applyCuts = () => eventually(() => lab.replaceCuts([...cuts].flat()))
   const cut = async (added: LinkCut[]) => {
-    await lab.replaceCuts([...cuts.add(added)].flat())
-    return () => cuts.delete(added) && lab.replaceCuts([...cuts].flat())
+    cuts.add(added)
+    await applyCuts()
+    return () => cuts.delete(added) && applyCuts()
   }
   const namesOf = (hosts: LabHost[]) => hosts.map(({ name }) => name)
 
