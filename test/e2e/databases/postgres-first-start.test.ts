@@ -87,6 +87,11 @@ describe('the first start of the PostgreSQL recipe', () => {
     assert.equal(await ask("select 'a' < 'B'"), 't')
   })
 
+  test('its log is compressed, in small files, and has the usual room', async () => {
+    const show = 'show wal_compression; show wal_segment_size; show max_wal_size; show min_wal_size'
+    assert.equal(await members.sql('db-3', show), 'lz4\n4MB\n1GB\n80MB')
+  })
+
   test("the app's password opens no internal account, and no log has a password", async () => {
     assert.equal(await logIn('Owner', OWN_PASSWORD), '1')
     assert.match(await logIn('Owner', 'wrong'), /authentication failed/)
