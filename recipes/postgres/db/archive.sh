@@ -27,7 +27,7 @@ explain() {
   local text
   text=$(cat)
   { grep -m1 -oP 'ERROR: \[\d+\]: \K.*' <<<"$text" || echo 'the storage does not answer'; grep -m1 -oP '<Message>\K[^<]*' <<<"$text"; } |
-    paste -sd' ' | sed -E 's/^(known hosts failure: .*): LIBSSH2.*/\1. They need all keys of the server, as ssh-keyscan prints them/' | cut -c1-300
+    paste -sd' ' | sed -E 's/^(known hosts failure: .*): LIBSSH2.*/\1. They need all keys of the server, as ssh-keyscan prints them; check their fingerprints/' | cut -c1-300
 }
 
 # Prints the archive's name. Fails with the cause if the storage does not have it within $1 seconds.

@@ -176,6 +176,22 @@ describe('the archive of the PostgreSQL recipe', () => {
     assert.doesNotMatch(await members.logs('db-1'), /secret-1234|No space left/)
   })
 
+  test('a storage that takes each file, but too slowly, fills no disk either', async () => {
+    const slow = '/usr/local/bin/pgbackrest'
+    await inMember(
+      `printf '#!/bin/sh\\nsleep 0.4\\nexec /usr/bin/pgbackrest "$@"' >${slow}; chmod +x ${slow}`,
+    )
+    // Twice what the volume holds.
+    const file = 'select pg_current_xact_id(); select pg_switch_wal(), pg_sleep(0.05); checkpoint;'
+    const written = await inMember(
+      `yes '${file}' | head -150 | psql -XAtq -v ON_ERROR_STOP=1 -U patroni postgres 2>&1 >/dev/null; rm ${slow}`,
+    )
+    assert.equal(written, '')
+    assert.doesNotMatch(await members.logs('db-1'), /No space left/)
+    await flush()
+    await untilEqual(() => inMember('ls /run/postgresql/gap'), '')
+  })
+
   test('an archive that was deleted begins again', async () => {
     await docker('exec', members.container('storage'), 'rm', '-r', '/files/s3/backups/shop')
     await docker('restart', members.container('storage'))
