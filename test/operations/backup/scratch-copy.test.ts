@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { setImmediate } from 'node:timers/promises'
 import { untilAborted } from '../../../src/lib/time.ts'
 import { loadScratchCopy } from '../../../src/operations/backup/scratch/scratch-copy.ts'
 import {
@@ -102,14 +103,40 @@ describe('a scratch copy', () => {
       'observe',
       'recover',
       'deploy',
+      'deploy',
       'inspect',
       'remove',
     ])
-    assert.deepEqual(good.calls.find(({ name }) => name === 'deploy')?.args[2], ['db'])
+    assert.deepEqual(
+      good.calls.flatMap(({ name, args: [, specs, awaited] }) =>
+        name === 'deploy' ? `${Object.keys(specs ?? {})} for ${awaited}` : [],
+      ),
+      ['etcd for ', 'etcd,db for db'],
+    )
     const { error } = await runWatched(
       prepare({ ...request, recovery: { service: 'db', bytes: 49e9 } }),
     )
     assert.ok(error instanceof NoRoomError)
+  })
+
+  test('is removed only when its recovery has ended, if what starts meanwhile fails', async () => {
+    const request = { services: ['db'], parts: [], recovery: { service: 'db', bytes: 1 } }
+    const order: string[] = []
+    const { error } = await runWatched(
+      prepare(
+        { ...request, isKept: true },
+        {
+          recover: async (...args: unknown[]) => {
+            await untilAborted(args.at(-1) as AbortSignal)
+            await setImmediate()
+            order.push('ended')
+          },
+          deploy: () => Promise.reject(new Error('no etcd')),
+          remove: async () => order.push('removed'),
+        },
+      ),
+    )
+    assert.deepEqual([`${error}`, order], ['Error: no etcd', ['ended', 'removed']])
   })
 
   test('that is to be kept stays only if it is whole', async () => {

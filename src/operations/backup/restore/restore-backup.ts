@@ -1,6 +1,6 @@
 // `backup restore`: chooses a backup, refuses what cannot work, asks, and says what has happened.
 
-import { memoize, uniq } from 'es-toolkit'
+import { uniq } from 'es-toolkit'
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { formatAdvice } from '../../../lib/steps.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
@@ -166,20 +166,17 @@ export const restoreBackup = async (
   const services = [...plan.withFiles, ...plan.dumped].filter((name) =>
     Object.hasOwn(project.services, name),
   )
-  const findSpecs = memoize(
-    async (names: readonly string[]): Promise<Specs | undefined> =>
-      names.every((name) => cluster.specs.has(`${original.name}/${name}`))
-        ? undefined
-        : opened.makeSpecs(names),
-    { getCacheKey: String },
-  )
+  const copied = isCopy ? services : recoveries.map((each) => each.service)
+  const specs = copied.every((name) => cluster.specs.has(`${original.name}/${name}`))
+    ? undefined
+    : await opened.makeSpecs(copied)
   // A copy of a whole database keeps the recovered files, and needs no dump.
   const recovery = isCopy && !plan.database ? recoveries[0] : undefined
   const parts: BackupPart[] = [plan.volumes ?? [], plan.paths].flat()
   for (const dump of recovery ? [] : plan.dumps)
-    parts.push(...(await recoverDump(dump, origin, request, source, findSpecs)))
+    parts.push(...(await recoverDump(dump, origin, request, source, specs)))
   if (isCopy) {
-    const copy = { name: as.name, services, parts, specs: await findSpecs(services), isKept: true }
+    const copy = { name: as.name, services, parts, specs, isKept: true }
     await source('copy', { ...copy, ...(recovery && { recovery }) })
   } else {
     const scope = plan.database ? [...plan.dumped, ...toDatabaseFlag(plan.database)] : []

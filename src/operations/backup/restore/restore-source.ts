@@ -146,11 +146,10 @@ export const recoverDump = async (
   { index, recoveries, backup }: RestoreSource,
   scope: RestoreScope,
   worker: BackupWorker,
-  findSpecs: (services: readonly string[]) => Promise<Specs | undefined>,
+  specs?: Specs,
 ): Promise<readonly BackupPart[]> => {
   const recovery = recoveries.find(({ service }) => dump.services.includes(service))
   if (!recovery) return [dump]
-  const specs = await findSpecs(dump.services)
   const parts = await worker('dumpRecovered', { recovery, specs }).catch((cause: unknown) => {
     if (!backup) throw cause
     throw new CommandError('failed', `add the later commits of ${recovery.service}`, {

@@ -1,4 +1,5 @@
 // Loads parts of a backup into a scratch copy: a project of another name, whose services reach only each other.
+import { omit, pick } from 'es-toolkit'
 import { CommandError } from '../../../lib/command-error.ts'
 import { stableHash } from '../../../lib/hash.ts'
 import type { BackupSettings } from '../../../spec/service/backup.ts'
@@ -6,6 +7,7 @@ import type { Specs } from '../../../spec/service/service-spec.ts'
 import type { PlacementView } from '../../../views/placement-view.ts'
 import type { Recovery } from '../archive/choose-recovery.ts'
 import type { BackupPart } from '../backup-catalog.ts'
+import { withNeeded } from '../deployed-specs.ts'
 import {
   chooseHostWithRoom,
   estimateBytes,
@@ -87,6 +89,7 @@ export const loadScratchCopy = async (
   const { specs, parts, hosts } = await planCopy(request, settings, actions)
   const ended = new AbortController()
   const { signal } = ended
+  let sideBySide: Promise<void>[] = []
   const fill = async (): Promise<void> => {
     const volumes = parts.findLast(({ type }) => type === 'volumes')
     if (volumes) await actions.importVolumes(name, volumes, hosts, signal)
@@ -99,8 +102,15 @@ export const loadScratchCopy = async (
         signal,
       )
     const loadable = listLoadable(parts, settings)
-    if (recovery)
-      await actions.recover(recovery, specs[recovery.service]!, hosts[recovery.service]!, signal)
+    if (recovery) {
+      const { service } = recovery
+      const needed = omit(pick(specs, withNeeded([service], specs)), [service])
+      sideBySide = [
+        actions.recover(recovery, specs[service]!, hosts[service]!, signal),
+        actions.deploy(name, needed, [], signal),
+      ]
+      await Promise.all(sideBySide)
+    }
     await actions.deploy(name, specs, recovery ? [recovery.service] : loadable, signal)
     for (const part of parts)
       if (part.type === 'dump' && loadable.includes(part.services[0] ?? ''))
@@ -116,7 +126,7 @@ export const loadScratchCopy = async (
   } catch (error) {
     ended.abort()
     // The next use removes what is left, and the user needs the first cause.
-    await Promise.allSettled([filled])
+    await Promise.allSettled([filled, ...sideBySide])
     await Promise.allSettled([actions.remove(name)])
     throw error
   }

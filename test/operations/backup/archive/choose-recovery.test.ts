@@ -166,7 +166,7 @@ describe('the commits after the last backup', () => {
     const dump = { services: ['other'] } as never
     const unused = () => assert.fail()
     const source = await add(lost, true)
-    assert.deepEqual(await recoverDump(dump, source, {}, unused, unused), [dump])
+    assert.deepEqual(await recoverDump(dump, source, {}, unused), [dump])
   })
 
   test('are not left out in silence, if they cannot be read or two databases have some', async () => {
@@ -182,7 +182,7 @@ describe('the commits after the last backup', () => {
     const worker = () => Promise.reject(new Error('read-only'))
     const dump = { services: ['db'] } as never
     await assert.rejects(
-      recoverDump(dump, await add(lost, true), {}, worker, async () => undefined),
+      recoverDump(dump, await add(lost, true), {}, worker),
       refusal(/later commits of db.*backup restore --from night/s),
     )
   })
