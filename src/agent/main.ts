@@ -31,8 +31,9 @@ const readProjectText = async (): Promise<string | undefined> => {
 }
 
 const hasAddressChoice = async (serfIp: string | undefined): Promise<boolean> => {
-  const { readAddressChoice } = await import('../network/advertise/host-address/address-files.ts')
-  return (await readAddressChoice(serfIp)) !== undefined
+  const files = await import('../network/advertise/host-address/address-files.ts')
+  await files.flushAddressChoice()
+  return (await files.readAddressChoice(serfIp)) !== undefined
 }
 
 const LEGACY_HANDLER_WARNING =

@@ -2,6 +2,7 @@
 
 import * as v from 'valibot'
 import { STATE_DIR } from '../../../cluster/secret/secret-file.ts'
+import { syncFolder } from '../../../lib/files.ts'
 import { readStateFile, salvageWhole, writeStateFile } from '../../../lib/state-file.ts'
 import { Ipv4RangeSchema, Ipv4Schema } from './helper.ts'
 
@@ -51,6 +52,10 @@ export const readAddressChoice = async (
     (await readStateFile(path, salvageWhole(ChoiceFileSchema))).content?.choice ?? undefined
   return serfIp === undefined || serfIp === choice?.overrides ? choice : undefined
 }
+
+/** `host add` copies the file in, and Docker does not flush it. Most hosts have none. */
+export const flushAddressChoice = (): Promise<unknown> =>
+  Promise.allSettled([ADDRESS_CHOICE_FILE, STATE_DIR].map(syncFolder))
 
 export const readAddressMemory = async (
   path = ADDRESS_MEMORY_FILE,
