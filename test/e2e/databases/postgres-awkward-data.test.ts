@@ -48,18 +48,9 @@ describe('backup: postgres', () => {
       await printText(container, ['pg_dumpall', '-U', 'postgres', '--clean', '--no-role-passwords'])
     ).replace(/^(\\(un)?restrict|REFRESH .*remote|-- Name: remote; Type: .* DATA).*/gm, '')
   const logsIn = async (password: string) => {
-    const line = [
-      'env',
-      'PGUSER=app',
-      `PGPASSWORD=${password}`,
-      'psql',
-      '-c',
-      'TABLE shop.buyers',
-      'postgres',
-    ]
-    return !/password authentication failed/.test(
-      (await members.exec(primary, 'on-primary', ...line)).stderr,
-    )
+    // The socket asks for no password.
+    const line = ['env', `PGPASSWORD=${password}`, 'psql', '-h', primary, '-U', 'app', 'postgres']
+    return !/password authentication failed/.test((await members.exec(primary, ...line)).stderr)
   }
   const readOrders = (container: string) =>
     psql(container, 'SELECT buyer, length(scan) FROM shop.orders')
