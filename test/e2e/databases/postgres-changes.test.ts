@@ -249,4 +249,13 @@ describe('a change of the PostgreSQL recipe', () => {
     )
     await members.untilReady(...DBS)
   })
+
+  test('an update that finds no primary gives up, and says so', async () => {
+    const [primary, updated, other] = await members.byRole()
+    await members.kill(primary, other)
+    await replace(updated, { settings: withParameter('work_mem: 7MB') })
+    const state = '{{.State.Status}} {{.State.ExitCode}}'
+    await untilEqual(() => docker('inspect', '-f', state, members.container(updated)), 'exited 1')
+    assert.match(await members.logs(updated), /there is no primary.*\n$/)
+  })
 })
