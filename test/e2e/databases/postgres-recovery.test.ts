@@ -61,6 +61,7 @@ describe('the PostgreSQL recipe returns to any time', { skip: noLab() }, () => {
     await app.sql('create table entries (id varchar(40) primary key);')
     await psql('create table orders (name text)')
     await eventually(async () => assert.equal((await listWindows()).length, 1), { every: 1_000 })
+    assert.match((await app.trySerfnode('backup', 'ls')).output, /ANY TIME FROM.*backup now/s)
     afterFirst = await order('first')
     assert.match(
       await app.serfnode('backup', 'now'),
@@ -80,7 +81,7 @@ describe('the PostgreSQL recipe returns to any time', { skip: noLab() }, () => {
     for (const at of ['2020-01-01 10:00', '2100-01-01 10:00 UTC']) {
       const { code, output } = await app.trySerfnode('backup', 'restore', 'db', '--at', at, '--yes')
       assert.equal(code, 1)
-      assert.match(output, /cannot return to \d+-01-01.*it can to any time from/s)
+      assert.match(output, /cannot return to \d+-01-01.*it can return to any time from/s)
     }
     assert.equal(await app.servers[0]!.docker('ps', '-q'), before)
   })

@@ -87,10 +87,12 @@ export const backupLs = defineCommand<ProjectOptions & { json?: boolean; windows
     const project = await requireProject(options, context, 'backup ls', { runsEnvCommand: true })
     const [settings, host] = [await requireBackupSettings(project), await findOrStartHost(context)]
     const worker = await openWorker(settings, host, context)
-    const printWindows = async (): Promise<void> => {
-      const services = settings.archived ?? []
+    const services = settings.archived ?? []
+    const readWindows = async (): Promise<readonly RecoveryWindow[]> => {
       await refuseOldWorker(host, 'the windows')
-      const windows = await worker('windows', { services })
+      return worker('windows', { services })
+    }
+    const printWindows = (windows: readonly RecoveryWindow[]): void => {
       if (json) out.print(JSON.stringify(windows, null, 2))
       else if (windows.length > 0)
         out.write(`${isOnlyWindows ? '' : '\n'}${renderTable(WINDOW_COLUMNS, windows, out)}`)
@@ -99,14 +101,27 @@ export const backupLs = defineCommand<ProjectOptions & { json?: boolean; windows
           `${project.name} has no archive with a base backup${services.length > 0 ? ' yet' : ''}`,
         )
     }
-    if (isOnlyWindows) return printWindows().then(() => 0)
-    const backups = await worker('list', { skipsUnreadable: true })
-    if (json) out.print(JSON.stringify(backups, null, 2))
-    else if (backups.length > 0) out.write(renderTable(COLUMNS, backups, out))
-    else
-      err.line(`${project.name} has no backup; take one with: ${commandPrefix(context)} backup now`)
-    if (settings.archived && !json)
-      await printWindows().catch((error: unknown) => warn(err, describeError(error)))
+    const printBackups = (backups: readonly Backup[]): void => {
+      if (json) out.print(JSON.stringify(backups, null, 2))
+      else if (backups.length > 0) out.write(renderTable(COLUMNS, backups, out))
+      else
+        err.line(
+          `${project.name} has no backup; take one with: ${commandPrefix(context)} backup now`,
+        )
+    }
+    if (isOnlyWindows)
+      return readWindows()
+        .then(printWindows)
+        .then(() => 0)
+    // The archive begins before the first backup has created the repository, so it is shown if that is missing.
+    const [listed, windows] = await Promise.allSettled([
+      worker('list', { skipsUnreadable: true }).then(printBackups),
+      settings.archived && !json ? readWindows() : undefined,
+    ])
+    context.signal.throwIfAborted()
+    if (windows.status === 'rejected') warn(err, describeError(windows.reason))
+    else if (windows.value) printWindows(windows.value)
+    if (listed.status === 'rejected') throw listed.reason
     return 0
   },
 })

@@ -34,7 +34,7 @@ const RETRY = /retrying after/
 const FAILURES: Readonly<Record<number, [ResticError['code'], string]>> = {
   10: [
     'no-repository',
-    'there is no repository at the address in x-serfnode.backup.to, or it has lost its file config; the first backup creates one',
+    'there is no repository at the address in x-serfnode.backup.to, or it has lost its file config; in a new project, the command backup now creates one',
   ],
   11: [
     'locked',
