@@ -25,9 +25,13 @@ export const parseRecoveryTime = (text: string): { time?: string; words: string 
     ? new Date(`${written}Z`)
     : new Date(date.getTime() - date.getTimezoneOffset() * 60_000)
   if (Number.isNaN(date.getTime()) || !again.toISOString().startsWith(`${day}T${minute}`))
-    throw new CommandError('usage', `--at ${text}: there is no such time`, {
-      hint: 'write it like "2027-01-05 14:02" or "2027-01-05 13:02:30 UTC", or say latest',
-    })
+    throw new CommandError(
+      'usage',
+      `--at ${text}: ${day ? 'there is no such time' : 'expected a date and a time'}`,
+      {
+        hint: 'write it like "2027-01-05 14:02" or "2027-01-05 13:02:30 UTC", or say latest',
+      },
+    )
   const time = date.toISOString()
   const name = offset === 'Z' ? 'UTC' : (offset ?? Intl.DateTimeFormat().resolvedOptions().timeZone)
   const local = `${written.replace('T', ' ')} ${name}`
@@ -80,7 +84,7 @@ export const chooseRecovery = (
       'not-found',
       `the archive of ${service} cannot return to ${formatTime(time ?? '')}`,
       {
-        hint: `nothing was changed; it can to any time ${own.map(describeWindow).join(', and ')}`,
+        hint: `nothing was changed; it can return to any time ${own.map(describeWindow).join(', and ')}`,
       },
     )
   throw new CommandError(

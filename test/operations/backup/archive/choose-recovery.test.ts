@@ -59,16 +59,13 @@ describe('the time of --at', () => {
 
   test('must exist', () => {
     process.env.TZ = 'Europe/Berlin'
+    for (const text of ['', 'yesterday', '2027-01-05', '05/01/2027 14:02', '2027-01-05 14:02 CET'])
+      assert.throws(() => parseRecoveryTime(text), /expected a date and a time/, text)
     for (const text of [
-      '',
-      'yesterday',
-      '2027-01-05',
-      '05/01/2027 14:02',
       '2027-02-30 10:00',
       '2027-02-30 10:00Z',
       '2027-01-05 25:00',
       '2027-03-28 02:30',
-      '2027-01-05 14:02 CET',
     ])
       assert.throws(() => parseRecoveryTime(text), /there is no such time/, text)
   })
