@@ -77,7 +77,7 @@ describe('the time of --at', () => {
     for (const [scope, reason] of [
       [{ at: 'latest' }, /name db after restore/],
       [{ service: 'web', at: 'latest' }, /needs a service with an archive/],
-      [{ service: 'db', at: 'soon' }, /no such time/],
+      [{ service: 'db', at: 'soon' }, /expected a date/],
       [{ service: 'db', at: 'latest', from: 'a' }, /cannot be combined/],
       [{ service: 'db', archive: 'a' }, /--archive needs --at/],
     ] as const)
