@@ -48,7 +48,7 @@ describe('PostgreSQL grows from one host, and is updated and drained', { skip: n
     const standbys = 'ANY 1 ("shop-db-2","shop-db-3")'
     await untilEqual(() => app.sql('show synchronous_standby_names;'), standbys)
     for (const db of ['db.2', 'db.3']) await app.serfnode('stop', db, '--allow-outage')
-    await untilEqual(() => app.sql('show synchronous_standby_names;'), 'ANY 1 (*)')
+    await untilEqual(() => app.sql('show synchronous_standby_names;'), 'ANY 1 (no_standby)')
     const waiting = "select count(*) from pg_stat_activity where wait_event = 'SyncRep';"
     await untilEqual(() => app.sql(waiting), '3')
     await app.serfnode('start', 'db')
