@@ -13,13 +13,23 @@ import { runningSession } from '../../support/serf-session.ts'
 
 const NEW = { newMs: 60_000 }
 
+/**
+ * A Serf with an event that only a join can replay. A lone Serf keeps a small event queued, and gossips
+ * it to the first member that it meets, like a new one. This event fits into no gossip packet.
+ */
+const startSerfWithOldEvent = async (options: Parameters<typeof startSerf>[0] = {}) => {
+  const serf = await startSerf({ ...options, config: { user_event_size_limit: 4_096 } })
+  using emitter = await connectSerf({ port: serf.rpcPort })
+  await emitter.event('long-ago', 'x'.repeat(2_000))
+  return serf
+}
+
 test('a new Serf that was joined first ignores old events when it joins another', async () => {
   await using serf = await startSerf()
-  await using old = await startSerf()
+  await using old = await startSerfWithOldEvent()
   await using other = await startSerf()
   using emitter = await connectSerf({ port: old.rpcPort })
   using joiner = await connectSerf({ port: other.rpcPort })
-  await emitter.event('long-ago')
   await joiner.join([serf.address])
   let lists = 0
   await using running = runningSession({ ...NEW, port: serf.rpcPort, apply: () => lists++ })
@@ -34,10 +44,9 @@ test('a new Serf that was joined first ignores old events when it joins another'
 
 test('a new Serf that joins another new one first still ignores the events of an old one', async () => {
   await using serf = await startSerf()
-  await using old = await startSerf()
+  await using old = await startSerfWithOldEvent()
   await using other = await startSerf()
   using emitter = await connectSerf({ port: old.rpcPort })
-  await emitter.event('long-ago')
   await using running = runningSession({ ...NEW, port: serf.rpcPort })
   const { session, heard: received } = running
   await eventually(() => session.join([other.address]))
@@ -106,9 +115,8 @@ test('a Serf that has joined a long-running member is no longer new and loses no
 
 test('events replayed to a new Serf are delivered before its join, not after', async () => {
   await using serf = await startSerf()
-  await using old = await startSerf()
+  await using old = await startSerfWithOldEvent()
   using emitter = await connectSerf({ port: old.rpcPort })
-  await emitter.event('long-ago')
   const tagsAccepted = deferred()
   let isConnected = false
   const received: string[] = []
@@ -179,9 +187,8 @@ const newEventsAfter = async (
   })
   await using serf = await startSerf(startedAgo(0))
   await using twin = await startSerf(startedAgo(0))
-  await using old = await startSerf(startedAgo(600))
+  await using old = await startSerfWithOldEvent(startedAgo(600))
   using emitter = await connectSerf({ port: old.rpcPort })
-  await emitter.event('long-ago')
   const newEvents: string[] = []
   let others = 0
   using rpc = await startRpcProxy(serf.rpcPort)
