@@ -9,4 +9,5 @@ RUN apt-get update \
 COPY bin/ /usr/local/bin/
 # The modes of your checkout must not matter.
 RUN chmod 755 /usr/local/bin/*
+LABEL serfnode.replicates-volumes=1
 ENV PYTHONUNBUFFERED=1 PYTHONDONTWRITEBYTECODE=1

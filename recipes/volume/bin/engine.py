@@ -4,10 +4,13 @@ import os
 import re
 import subprocess
 import threading
+from collections.abc import Sequence
 
 PORT = 24010
+NUMBERS = (1, 2, 3)
 COPIES = os.environ.get("COPIES", "").split()
-BRICK = "/store/brick"
+STORE = os.environ.get("STORE", "/store")
+BRICK = f"{STORE}/brick"
 
 # With the defaults, writers stand for over a minute when a host dies, and its locks stay for 42 s.
 TIMEOUTS = {
@@ -18,6 +21,10 @@ TIMEOUTS = {
     "transport.socket.keepalive-interval": 1,
     "transport.socket.keepalive-count": 5,
 }
+
+
+# What a copy that is away causes. The report says that in fewer words.
+EXPECTED = re.compile("All subvolumes are down|forced unwinding|getaddrinfo|DNS resolution|not connected|connection to")
 
 
 def translator(name: str, kind: str, options: dict, *below: str) -> str:
@@ -54,9 +61,9 @@ def server_graph() -> str:
     ])
 
 
-def client_graph(strict_locks: bool = False, **replication: object) -> str:
+def client_graph(numbers: Sequence[int] = NUMBERS, strict_locks: bool = False, **replication: object) -> str:
     """It has no cache, because each of them showed a host stale files or broke locks."""
-    names = [f"copy-{number}" for number in range(1, len(COPIES) + 1)]
+    names = [f"copy-{number}" for number in numbers]
     connection = {
         **TIMEOUTS,
         "remote-port": PORT,
@@ -79,25 +86,21 @@ def client_graph(strict_locks: bool = False, **replication: object) -> str:
         "entry-self-heal": "off",
         **{key.replace("_", "-"): value for key, value in replication.items()},
     }
-    clients = [translator(name, "protocol/client", {**connection, "remote-host": host}) for name, host in zip(names, COPIES)]
+    clients = [translator(name, "protocol/client", {**connection, "remote-host": COPIES[number - 1]}) for name, number in zip(names, numbers)]
     return "".join([*clients, translator("replicate", "cluster/replicate", options, *names)])
 
 
-def healer_graph() -> str:
+def healer_graph(numbers: Sequence[int]) -> str:
+    """It repairs a file only while all copies of its graph answer."""
     heals = dict.fromkeys(["data_self_heal", "metadata_self_heal", "entry_self_heal", "self_heal_daemon"], "on")
-    graph = client_graph(**heals, iam_self_heal_daemon="yes", heal_timeout=5, shd_max_threads=8)
+    graph = client_graph(numbers, **heals, iam_self_heal_daemon="yes", heal_timeout=5, shd_max_threads=8)
     return graph + translator("glustershd", "debug/io-stats", {}, "replicate")
 
 
-def write_graph(name: str, graph: str) -> str:
-    path = f"/run/{name}.vol"
-    with open(path, "w") as file:
-        file.write(graph)
-    return path
-
-
 def start(name: str, graph: str, *arguments: str, program: str = "glusterfs") -> subprocess.Popen:
-    line = [program, "-N", "-f", write_graph(name, graph), "-l", "/dev/stderr", "-L", "ERROR", *arguments]
+    with open(f"/run/{name}.vol", "w") as file:
+        file.write(graph)
+    line = [program, "-N", "-f", file.name, "-l", "/dev/stderr", "-L", "ERROR", *arguments]
     process = subprocess.Popen(line, stderr=subprocess.PIPE, text=True, errors="replace")
     threading.Thread(target=print_errors, args=(name, process), daemon=True).start()
     return process
@@ -108,6 +111,6 @@ def print_errors(name: str, process: subprocess.Popen) -> None:
     seen: set[str] = set()
     for line in process.stderr:
         place = re.search(r" [ECA] .*?(\[\S+\.c:\d+:\w+\]) (.*)", line)
-        if place and place[1] not in seen:
+        if place and place[1] not in seen and not EXPECTED.search(place[2]):
             seen.add(place[1])
             print(f"{name}: {place[2][:300]}")

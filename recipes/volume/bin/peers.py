@@ -1,44 +1,40 @@
-"""How the copies ask each other for their status and their files: one line of JSON, then lines of JSON."""
+"""How the copies talk: a request is a line of JSON, and so is each item of its answer. Bytes may follow an item."""
 
 import json
 import socket
 import socketserver
 import threading
-from collections.abc import Callable, Iterator
-
-import store
+from collections.abc import Callable, Iterable, Iterator
 
 PORT = 24011
 
 
-def ask(host: str, request: dict, timeout_s: float) -> Iterator:
+def ask(host: str, request: dict, timeout_s: float = 60) -> Iterator:
     """Raises OSError unless the answer is complete."""
-    with socket.create_connection((host, PORT), timeout_s) as connection, connection.makefile("rw") as stream:
-        stream.write(json.dumps(request) + "\n")
+    with socket.create_connection((host, PORT), timeout_s) as connection, connection.makefile("rwb", 1 << 16) as stream:
+        stream.write(json.dumps(request).encode() + b"\n")
         stream.flush()
         for line in stream:
-            if line == "end\n":
+            if line == b"end\n":
                 return
-            if line.endswith("\n"):
-                yield json.loads(line)
+            if not line.endswith(b"\n"):
+                break
+            item = json.loads(line)
+            yield stream.read(item) if isinstance(item, int) else item
     raise OSError(f"{host} did not finish its answer")
 
 
-def serve(read_status: Callable[[], dict | None]) -> None:
-    def answer(request: dict) -> Iterator:
-        if request["type"] == "status":
-            return iter([read_status()])
-        if request["type"] == "describe":
-            return map(store.describe, request["paths"])
-        return ([path[len(store.DATA):], store.summarize(info)] for path, info in store.walk(store.DATA))
-
+def serve(answer: Callable[[dict], Iterable]) -> None:
     class Handler(socketserver.StreamRequestHandler):
         timeout = 60
-        wbufsize = 65536
+        wbufsize = 1 << 16
 
         def handle(self) -> None:
             for item in answer(json.loads(self.rfile.readline())):
-                self.wfile.write(json.dumps(item).encode() + b"\n")
+                is_raw = isinstance(item, bytes)
+                self.wfile.write(json.dumps(len(item) if is_raw else item).encode() + b"\n")
+                if is_raw:
+                    self.wfile.write(item)
             self.wfile.write(b"end\n")
 
     class Server(socketserver.ThreadingTCPServer):

@@ -10,9 +10,8 @@ import stat
 import uuid
 from collections.abc import Callable, Iterator
 
-from engine import BRICK, blame_attribute
+from engine import BRICK, STORE, blame_attribute
 
-STORE = "/store"
 DATA = f"{BRICK}/data"
 # Serfnode moves the files of a plain volume here.
 PLAIN = f"{STORE}/plain"
@@ -24,7 +23,7 @@ GET_FLAGS, SET_FLAGS, SYNC_FLAG = 0x80086601, 0x40086602, 0x8
 
 
 def read_state() -> dict:
-    """`phase` goes from `empty` over `filling` to `whole`. All copies of one volume have the same `id`."""
+    """All copies of one volume have the same `id`. decide.py has the phases."""
     try:
         with open(f"{STORE}/state.json") as file:
             return json.load(file)
@@ -39,6 +38,31 @@ def write_state(state: dict) -> None:
         os.fsync(file.fileno())
     os.rename(f"{STORE}/state.new", f"{STORE}/state.json")
     flush(os.fsync)
+
+
+def read_beats() -> dict:
+    with open(os.open(f"{STORE}/beats.json", os.O_RDONLY | os.O_CREAT)) as file:
+        return json.loads(file.read().strip("\0") or '{"beat": 0, "seen": {}}')
+
+
+def write_beats(beats: dict) -> None:
+    """In place, so that it works on a full disk."""
+    with open(f"{STORE}/beats.json", "r+b", buffering=0) as file:
+        file.write(json.dumps(beats).ljust(512).encode())
+        os.fdatasync(file.fileno())
+
+
+def is_full() -> bool:
+    """The engine leaves 1 % free."""
+    usage = shutil.disk_usage(STORE)
+    return usage.free < usage.total / 100
+
+
+def set_aside() -> None:
+    """Old files are deleted only when the copy is whole again."""
+    if os.path.isdir(BRICK):
+        os.makedirs(OUTDATED, exist_ok=True)
+        os.rename(BRICK, f"{OUTDATED}/{uuid.uuid4()}")
 
 
 def flush(how: Callable[[int], object] = ctypes.CDLL(None).syncfs) -> None:
@@ -93,12 +117,35 @@ def make_synchronous() -> None:
             set_synchronous(path, True)
     flush()
     set_synchronous(BRICK, True)
-    if not set_synchronous(BRICK):
-        raise OSError("the file system ignores chattr +S")
+
+
+def assert_supported() -> None:
+    os.makedirs(f"{STORE}/probe", exist_ok=True)
+    try:
+        set_synchronous(f"{STORE}/probe", True)
+        os.setxattr(f"{STORE}/probe", "trusted.probe", b"1")
+        is_supported = set_synchronous(f"{STORE}/probe")
+    except OSError:
+        is_supported = False
+    os.rmdir(f"{STORE}/probe")
+    if not is_supported:
+        raise OSError("it needs Docker as root, and its volumes on ext4, XFS or Btrfs, where chattr +S works")
 
 
 def handle(file_id: uuid.UUID) -> str:
     return f"{file_id.hex[:2]}/{file_id.hex[2:4]}/{file_id}"
+
+
+def add_handle(path: str, file_id: uuid.UUID, is_folder: bool) -> None:
+    """The engine finds a file by its id: through a hard link, or for a folder a symbolic one."""
+    target = f"{HANDLES}/{handle(file_id)}"
+    os.makedirs(os.path.dirname(target), 0o700, exist_ok=True)
+    if is_folder:
+        parent, name = os.path.split(path)
+        parent_id = ROOT_ID if parent == BRICK else uuid.UUID(bytes=os.getxattr(parent, "trusted.gfid"))
+        os.symlink(f"../../{handle(parent_id)}/{name}", target)
+    else:
+        os.link(path, target, follow_symlinks=False)
 
 
 def remove_marks(path: str) -> None:
@@ -113,7 +160,7 @@ def adopt(on_progress: Callable[[int], None]) -> None:
     if os.path.isdir(PLAIN):
         os.rename(PLAIN, DATA)
     shutil.rmtree(HANDLES, ignore_errors=True)
-    folders, linked = {BRICK: ROOT_ID}, set()
+    linked = set()
     for count, (path, info) in enumerate(walk(DATA)):
         if count % 1000 == 0:
             on_progress(count)
@@ -125,19 +172,13 @@ def adopt(on_progress: Callable[[int], None]) -> None:
         file_id = uuid.uuid4()
         remove_marks(path)
         os.setxattr(path, "trusted.gfid", file_id.bytes, follow_symlinks=False)
-        target = f"{HANDLES}/{handle(file_id)}"
-        os.makedirs(os.path.dirname(target), 0o700, exist_ok=True)
-        if is_folder:
-            folders[path] = file_id
-            parent, name = os.path.split(path)
-            os.symlink(f"../../{handle(folders[parent])}/{name}", target)
-        else:
-            os.link(path, target, follow_symlinks=False)
+        add_handle(path, file_id, is_folder)
     flush()
 
 
 def release() -> None:
     """Leaves the files in /store/plain as they were before `adopt`. It may be interrupted."""
+    write_state({"phase": "released"})
     if os.path.isdir(DATA):
         os.rename(DATA, PLAIN)
     for path, info in walk(PLAIN):
@@ -145,7 +186,6 @@ def release() -> None:
             set_synchronous(path, False)
         remove_marks(path)
     shutil.rmtree(BRICK, ignore_errors=True)
-    flush()
 
 
 def count_blames(numbers: list[int], limit: int = 2000) -> dict[str, int]:
@@ -166,7 +206,6 @@ def count_blames(numbers: list[int], limit: int = 2000) -> dict[str, int]:
 
 def is_blamed(path: str, number: int) -> bool:
     try:
-        # The handle of a folder is a symbolic link, and that of anything else a hard link.
         info = os.lstat(path)
         is_folder = stat.S_ISLNK(info.st_mode) and info.st_nlink == 1
         return any(os.getxattr(path, blame_attribute(number), follow_symlinks=is_folder))

@@ -1,0 +1,36 @@
+"""Compares a filled copy with a whole one. The engine's count of pending files can be 0 while files are missing."""
+
+import time
+from collections.abc import Iterator
+
+import peers
+import store
+
+# A file that is in use differs for a moment, and one that is being repaired for longer.
+ROUNDS = 30
+
+
+def list_files() -> Iterator:
+    return ([path[len(store.DATA):], store.summarize(info)] for path, info in store.walk(store.DATA))
+
+
+def is_equal(before: list | None, own: list | None, after: list | None) -> bool:
+    """A file that is being written has had the own size at some time between the two."""
+    if after is None or own in (before, after):
+        return True
+    return bool(own and before) and own[0] == after[0] and before[1] <= own[1] <= after[1]
+
+
+def find_differences(source: str) -> list[str]:
+    """The files of `source` that have not once been here with their type and size."""
+    paths = [path for path, summary in peers.ask(source, {"type": "list"}) if store.describe(path) != summary]
+    for _ in range(ROUNDS):
+        if not paths:
+            break
+        time.sleep(1)
+        request = {"type": "describe", "paths": paths}
+        before = list(peers.ask(source, request))
+        own = [store.describe(path) for path in paths]
+        after = list(peers.ask(source, request))
+        paths = [path for path, *seen in zip(paths, before, own, after) if not is_equal(*seen)]
+    return paths
