@@ -19,7 +19,9 @@ export const createRiskActions = ({
     const reported = getRecord(host.table, reportedCodec, TOPIC)?.digest ?? ''
     if (hosts < 2) return { hosts, risks: [], reported }
     const { findRisks } = await import('../policies/risks/find-risks.ts')
-    return { hosts, risks: findRisks(view, host.table.now()), reported }
+    const { findImpacts } = await import('../policies/risks/find-impacts.ts')
+    const risks = findRisks(view, host.table.now())
+    return { hosts, risks, impacts: findImpacts(view, risks), reported }
   },
   markRisksReported: (digest) =>
     updateState((table) => updateRecord(table, reportedCodec, TOPIC, { digest })),

@@ -29,6 +29,7 @@ import {
 import type { ServiceRecord } from './state.ts'
 import { type ClusterView, isWorking, servicesWithClaims } from './view.ts'
 import { withRequiredVolumes } from './volumes/lost-volumes.ts'
+import { areUsersRestarting } from './volumes/replicated-volumes.ts'
 
 type AssignmentContext = { view: ClusterView; dependencies: DependencyChecker; local: LocalRuns }
 
@@ -169,6 +170,7 @@ const findRolloutTurn = (slots: readonly Slot[], view: ClusterView) => {
     (slot) => !isUpToDate(slot) && !isStopped(slot) && isWorking(view, slot.owner?.host),
   )
   if (!outdated) return undefined
+  if (areUsersRestarting(slots, view)) return 0
   return (outdated.globalHost ?? view.self) === view.self ? outdated.number : 0
 }
 

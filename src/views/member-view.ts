@@ -14,6 +14,7 @@ import {
 import { currentReport, isOwnerUp, type Slot } from '../scheduler/slots.ts'
 import type { ClusterView } from '../scheduler/view.ts'
 import { neededMembers } from '../spec/service/members.ts'
+import { copiedVolume } from '../spec/service/replicated-volumes.ts'
 import type { ServiceSpec } from '../spec/service/service-spec.ts'
 
 const findLivePrimary = (slots: readonly Slot[], { liveness }: ClusterView): Slot | undefined => {
@@ -23,7 +24,9 @@ const findLivePrimary = (slots: readonly Slot[], { liveness }: ClusterView): Slo
 
 export const toMemberFields = (slot: Slot, view: ClusterView) => {
   const { members, primary } = slot.service.spec
+  const copy_of = copiedVolume(slot.service.spec)
   return {
+    ...(copy_of && { copy_of }),
     ...(members && { members_needed: neededMembers(slot.service.spec) }),
     ...(isStoppingForDrain(slot, view.state) && { moving: true }),
     ...(primary && { primary: findLivePrimary(listMembers(view, slot.serviceKey), view) === slot }),
@@ -37,7 +40,9 @@ export const toServiceMemberFields = (
 ) => {
   const primary = findLivePrimary(slots, view)
   const warning = primary?.owner?.claim.report?.warning
+  const copies_of = copiedVolume(spec)
   return {
+    ...(copies_of && { copies_of }),
     ...(spec.members && { members_needed: neededMembers(spec) }),
     ...(spec.primary && { has_primary: primary !== undefined }),
     ...(warning && { warning }),

@@ -2,6 +2,7 @@ import type { Screen } from '../../lib/terminal/screen.ts'
 import type { ListedVolume } from '../../operations/volumes/volume-listing.ts'
 import { formatAge, formatSize } from '../../spec/units.ts'
 import { shortVolumeName } from '../../views/diagnosis/custody-notes.ts'
+import { describeWholeCopies } from '../../views/text/describe-copies.ts'
 import { type Column, renderTable } from './table.ts'
 
 /** A smaller difference would not make anybody doubt a copy. */
@@ -13,6 +14,13 @@ const formatVolumeSize = (volume: ListedVolume): string => {
   const size = isSparse(volume) ? volume.file_bytes : volume.bytes
   return size === undefined ? '-' : formatSize(size)
 }
+
+const describeCopy = ({
+  is_whole,
+  whole_copies,
+  progress = 'does not serve',
+}: NonNullable<ListedVolume['replicated']>): string =>
+  `${describeWholeCopies(whole_copies)}${is_whole ? '' : `; this one ${progress}`}`
 
 const COLUMNS: readonly Column<ListedVolume>[] = [
   { title: 'VOLUME', value: ({ name }) => shortVolumeName(name), rank: 0, overflow: 'never' },
@@ -34,10 +42,12 @@ const COLUMNS: readonly Column<ListedVolume>[] = [
   },
   {
     title: 'COPIES',
-    value: ({ copies }) =>
-      copies
-        .map(({ host, taken }) => `${host}, ${formatAge(Date.now() - Date.parse(taken))} old`)
-        .join('; '),
+    value: ({ copies, replicated }) =>
+      replicated
+        ? describeCopy(replicated)
+        : copies
+            .map(({ host, taken }) => `${host}, ${formatAge(Date.now() - Date.parse(taken))} old`)
+            .join('; '),
     rank: 5,
     overflow: 'below',
     optional: true,

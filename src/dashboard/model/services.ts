@@ -13,6 +13,7 @@ import {
 import type { HostView, ReplicaView } from '../../views/placement-view.ts'
 import type { VersionView } from '../../views/replica-details.ts'
 import type { ServiceView } from '../../views/service-view.ts'
+import { describeWholeCopies } from '../../views/text/describe-copies.ts'
 import { hostState } from '../../views/text/machines.ts'
 import { formatRelease, releaseId } from '../../views/text/release-id.ts'
 import { replicaName } from '../../views/text/replica-labels.ts'
@@ -183,8 +184,12 @@ const serviceItem = (
     facts: toFacts({
       'Managed by': isSystem && 'Serfnode, for as long as any service has a URL',
       Image: formatVersion(service),
+      Copies:
+        service.copies_of !== undefined &&
+        `${service.copies_of} has ${describeWholeCopies(service.ready)}`,
       Members:
         service.members_needed !== undefined &&
+        !service.copies_of &&
         `${service.ready} of ${service.wanted} ready, needs ${service.members_needed}`,
       Primary: service.has_primary !== undefined && (primary ? replicaName(primary) : 'none'),
       Restarts: !schedule && `${restarts}`,

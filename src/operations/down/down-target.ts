@@ -1,6 +1,8 @@
 import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
+import { listKeepers } from '../../spec/compose/replicated-volumes.ts'
+import { listVolumeKeys } from '../../spec/compose/standby.ts'
 import { BACKUP_SERVICE } from '../../spec/service/backup.ts'
 import type { OperationContext } from '../context.ts'
 import { type ProjectOptions, requireProject, resolveProject } from '../project/find-project.ts'
@@ -43,7 +45,9 @@ export const toDownTarget = async (
     const remedy = `${commandPrefix(context)} down -p ${name} ${orphans.join(' ')}`
     if (orphans.length > 0 && !removeOrphans) warnOfOrphans(orphans, context, remedy)
     return [
-      ...selected.filter((service) => existing.includes(service)),
+      ...[...selected, ...listUnusedKeepers(project, selected, existing)].filter((service) =>
+        existing.includes(service),
+      ),
       ...existing.filter(
         (each) => each === BACKUP_SERVICE && services.length === 0 && !orphans.includes(each),
       ),
@@ -56,6 +60,22 @@ export const toDownTarget = async (
     select: isEverything ? undefined : select,
     volumes: volumes ? toVolumeScope(project, isEverything ? undefined : selected) : undefined,
   }
+}
+
+/** Those of the replicated volumes whose last users go. */
+const listUnusedKeepers = (
+  project: LoadedProject,
+  selected: readonly string[],
+  existing: readonly string[],
+): string[] => {
+  const all = { ...project.source.inactiveServices, ...project.services }
+  const keysOf = (names: readonly string[]) =>
+    names.flatMap((name) => listVolumeKeys(all[name] ?? {}))
+  const kept = keysOf(existing.filter((name) => !selected.includes(name)))
+  return listKeepers(
+    project,
+    [...new Set(keysOf(selected))].filter((key) => !kept.includes(key)),
+  )
 }
 
 /** The Compose file may have been deleted. */

@@ -8,7 +8,7 @@ import { recipeOf } from '../../spec/compose/load/load-context.ts'
 import type { ComposeBuild } from '../../spec/compose/model.ts'
 import { packEntries } from '../build/build-context.ts'
 import { byBytes, listContext, readIgnoreRules, shareDockerfile } from '../build/context-folder.ts'
-import { findRecipe, PROJECT_PATHS } from '../init/installed-recipe.ts'
+import { findRecipe, PROJECT_PATHS, VOLUME_RECIPE } from '../init/installed-recipe.ts'
 
 export const readRecipeSource = async (recipe: string, dir: string) => {
   const installed = await findRecipe(recipe)
@@ -18,9 +18,11 @@ export const readRecipeSource = async (recipe: string, dir: string) => {
   const mtime = new Date()
   for await (const entry of listContext(installed, { rules: PROJECT_PATHS.join('\n') }))
     entries.push({ ...entry, dir: installed, mode: fixedMode(entry), mtime })
-  const own = { rules: await readIgnoreRules(dir), only: PROJECT_PATHS }
-  for await (const entry of listContext(dir, own))
-    entries.push({ ...entry, dir, mode: fixedMode(entry) })
+  if (recipe !== VOLUME_RECIPE) {
+    const own = { rules: await readIgnoreRules(dir), only: PROJECT_PATHS }
+    for await (const entry of listContext(dir, own))
+      entries.push({ ...entry, dir, mode: fixedMode(entry) })
+  }
   entries.sort((a, b) => byBytes(a.path.replaceAll('/', '\0'), b.path.replaceAll('/', '\0')))
   return {
     dockerfile,

@@ -12,12 +12,17 @@ export const PROJECT_PATHS = ['compose.yaml', 'settings.yml', 'server.cnf', 'ini
 export const isProjectFile = (path: string): boolean =>
   PROJECT_PATHS.includes(path.replace(/\/.*/, ''))
 
+/** It has only programs, which `up` runs for a replicated volume. */
+export const VOLUME_RECIPE = 'volume'
+
 const findRecipes = (): string => findInstalledFolder('recipes', 'postgres/compose.yaml')
 
-export const findRecipe = async (name: string): Promise<string> => {
+export const findRecipe = async (name: string, except: readonly string[] = []): Promise<string> => {
   const recipes = findRecipes()
   const entries = await readdir(recipes, { withFileTypes: true })
-  const names = entries.flatMap((entry) => (entry.isDirectory() ? entry.name : [])).sort()
+  const names = entries
+    .flatMap((entry) => (entry.isDirectory() && !except.includes(entry.name) ? entry.name : []))
+    .sort()
   if (names.includes(name)) return join(recipes, name)
   throw new CommandError('usage', `there is no recipe ${JSON.stringify(name)}`, {
     hint: `the recipes are: ${names.join(', ')}`,

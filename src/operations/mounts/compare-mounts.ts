@@ -30,7 +30,8 @@ export type MountHolder = {
 
 /** A service that is being deployed. `spec` has the paths of this machine, and `plans` those of the hosts. */
 export type NextService = {
-  spec: Pick<ServiceSpec, 'host' | 'files' | 'placement' | 'members'>
+  spec: Pick<ServiceSpec, 'host' | 'files' | 'placement' | 'members' | 'replicated'> &
+    Partial<Pick<ServiceSpec, 'container'>>
   imageVolumes: readonly string[]
   plans: readonly MountPlan[]
 }

@@ -6,7 +6,8 @@ import { replicaKeyOfId, replicaService, toServiceKey } from '../../lib/replica-
 import { COMPOSE_PROJECT_LABEL } from '../../runtime/networks/desired-networks.ts'
 import { findLeftoverVolumes } from '../../runtime/volumes/leftover-volumes.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
-import { nameInFile } from '../../spec/service/members.ts'
+import { nameInFile as withoutMember } from '../../spec/service/members.ts'
+import { keptVolume, parseReplicaCopy } from '../../spec/service/replicated-volumes.ts'
 import { parseCopyName } from '../../spec/service/volume-copies.ts'
 import {
   compareMounts,
@@ -25,6 +26,9 @@ type Services = Readonly<Record<string, NextService>>
 /** By the id of each host that has answered. */
 type VolumeLists = ReadonlyMap<string, readonly DockerVolume[]>
 
+/** The copies of a replicated volume stand for that volume. */
+const nameInFile = (name: string): string => parseReplicaCopy(name)?.volume ?? withoutMember(name)
+
 /** Without the subpath. */
 const volumeOf = ({ name }: MountSource): string => name.split('/')[0] ?? ''
 
@@ -37,8 +41,12 @@ export const findEmptySwaps = async (
   const recorded = (deps.cluster.volumes ?? []).map(({ name }) => nameInFile(name))
   const idle = Object.entries(services).filter(
     ([name, { spec }]) =>
+      !keptVolume(spec) &&
       !holders.some(({ service, isPartial }) => service === name && !isPartial) &&
-      ((spec.members ?? spec.placement).volumes.some((volume) => !recorded.includes(volume)) ||
+      ([
+        ...(spec.members ?? spec.placement).volumes,
+        ...(spec.replicated ?? []).map(({ volume }) => volume),
+      ].some((volume) => !recorded.includes(volume)) ||
         listDropped(project, name, deps).length > 0),
   )
   const direct = changes.filter(involvesVolume)
@@ -133,7 +141,7 @@ const listIdleChanges = (
         Labels[COMPOSE_PROJECT_LABEL] === project.name &&
         !parseCopyName(Name) &&
         !isMounted(project, Name) &&
-        !records.some(({ name }) => name === Name),
+        (parseReplicaCopy(Name) || !records.some(({ name }) => name === Name)),
     )
     const replace = (name: string, successors: readonly MountSource[]): MountChange[] =>
       successors.map((to) => ({
@@ -159,6 +167,8 @@ const losesContent = async (
   const hasContent = async (mount: MountSource | undefined, id: string): Promise<boolean> => {
     if (!mount || isNewVolume(mount)) return false
     const source = mount.type === 'path' ? mount.name : volumeOf(mount)
+    if (deps.cluster.volumes?.some(({ name }) => parseReplicaCopy(name)?.volume === source))
+      return true
     const engine = deps.engines.find(({ hostId = '' }) => hostId === id)
     if (!engine || !volumes.has(id))
       return (

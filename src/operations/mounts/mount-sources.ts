@@ -6,6 +6,7 @@ import { isAnonymousVolume } from '../../runtime/labels.ts'
 import { SHARED_DIR } from '../../runtime/volumes/owned-volumes.ts'
 import { isWithin, normalizeMountPath } from '../../spec/container/mount-path.ts'
 import { parseBind } from '../../spec/container/parse-bind.ts'
+import { volumeOfMountedPath } from '../../spec/service/replicated-volumes.ts'
 
 export type MountSource = {
   target: string
@@ -46,6 +47,8 @@ export const listMountSources = (
 
 const toSource = (type: string, name: string): Pick<MountSource, 'type' | 'name'> => {
   if (type === 'image' || RELEASE_FILES.test(name)) return { type: 'files', name }
+  const replicated = volumeOfMountedPath(name)
+  if (replicated) return { type: 'volume', name: replicated }
   if (type === 'bind') return { type: 'path', name: normalizeMountPath(name) }
   return { type: type === 'tmpfs' ? type : 'volume', name }
 }

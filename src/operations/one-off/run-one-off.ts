@@ -65,7 +65,8 @@ export const runOneOff = async (
   const plan = await agreeOnPlan(project, upOptions, context)
   await runSteps(plan, context, 'deploy')
   const { host } = plan.state
-  const spec = await prepareOneOffSpec(overridden.project, service, plan, context)
+  const extended = plan.up.replication?.extend(overridden.project) ?? overridden.project
+  const spec = await prepareOneOffSpec(extended, service, plan, context)
   if (spec.templates || spec.uses_api)
     warn(err, 'a one-off container gets no templates and no API token from x-serfnode')
   await runSteps(plan, context)

@@ -1,6 +1,7 @@
 import { THE_ROUTER } from '../../runtime/networks/start-gate.ts'
 import { CRASH_LOOP, ITS_RECORD, taskState } from '../../spec/task/task-state.ts'
 import type { ServiceView } from '../../views/service-view.ts'
+import { describeWholeCopies } from '../../views/text/describe-copies.ts'
 
 /** How far an update or rollback is. */
 const describeProgress = (service: ServiceView): string => {
@@ -24,6 +25,7 @@ export const describeServiceState = (service: ServiceView): string => {
   if (state === 'ready') {
     if (service.schedule) return wanted > 0 ? `scheduled: ${service.schedule}` : 'suspended'
     if (replicas.some(({ crash_loop }) => crash_loop)) return CRASH_LOOP
+    if (service.copies_of) return describeWholeCopies(service.ready)
     const done = replicas.length > 0 && replicas.every((replica) => replica.state === 'done')
     return done ? 'done' : wanted === 1 ? 'ready' : `ready (${wanted})`
   }
@@ -39,6 +41,12 @@ export const describeServiceState = (service: ServiceView): string => {
   if (service.has_primary === false && service.ready === wanted)
     return 'waits for a replica to pass the check of x-serfnode.primary'
   if (service.run !== undefined) return describeRun(service)
+  if (service.copies_of) {
+    const [progress] = replicas.flatMap(({ name, health }) =>
+      health?.output ? `, ${name} ${health.output}` : [],
+    )
+    return `${describeWholeCopies(service.ready)}${progress ?? ''}`
+  }
   const { health } = replicas.find((replica) => replica.health?.status === 'unhealthy') ?? {}
   if (health && !trouble)
     return `fails its health check${health.output ? `: ${health.output}` : ''}`

@@ -12,6 +12,7 @@ import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { ComposeHandler, ComposeTemplate } from '../../spec/compose/model-parts.ts'
 import { locateFinding } from '../../spec/compose/parse/context.ts'
 import { findAutoscaleObstacle } from '../../spec/compose/policies.ts'
+import { listReplicatedVolumes } from '../../spec/compose/replicated-volumes.ts'
 import { toMilliseconds } from '../../spec/compose/units.ts'
 import { isCopyUseless } from '../../spec/container/file-targets.ts'
 import { parseEventKey } from '../../spec/event-names.ts'
@@ -91,7 +92,7 @@ export const checkExtensions = (project: LoadedProject, name: string, spec: Serv
       },
     ])
   }
-  const obstacle = spec.autoscale && findAutoscaleObstacle(spec)
+  const obstacle = spec.autoscale && findAutoscaleObstacle(spec, listReplicatedVolumes(project))
   if (obstacle) throw at('autoscale')(`${name} cannot be autoscaled, because ${obstacle}`)
   const hidden = spec.templates?.find(({ path }) => isCopyUseless(spec.host, path))
   if (hidden)

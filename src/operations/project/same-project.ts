@@ -2,12 +2,14 @@
 
 import { CommandError } from '../../lib/command-error.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
+import { listKeepers } from '../../spec/compose/replicated-volumes.ts'
 import { BACKUP_SERVICE } from '../../spec/service/backup.ts'
 
 /** In any profile of the file. */
 export const isDefined = (project: LoadedProject, service: string): boolean =>
   Object.hasOwn(project.services, service) ||
   project.source.disabledServices.includes(service) ||
+  listKeepers(project).includes(service) ||
   (service === BACKUP_SERVICE && Boolean(project['x-serfnode']?.backup?.to))
 
 /** Throws CommandError if the file defines none of the deployed `services`. */

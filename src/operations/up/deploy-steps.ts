@@ -91,7 +91,7 @@ export const planDeploy = (
     up.removed.length > 0 && removeOrphans(up, timeout),
     options.renewAnonVolumes && renewVolumes(up, timeout),
     (oneOff === undefined || options.services.length > 0) &&
-      (up.compose ? takeOver(up, deploy) : deploy),
+      (up.compose ? takeOver(up, deploy) : afterFormChanges(up, deploy)),
     !isAttached && requireSuccess(up),
     isOwnCommand && starts && cluster.hosts.length > 1 && awaitFileCopies,
     oneOff === undefined && starts && checkRoutes(up, waitTimeout),
@@ -222,6 +222,39 @@ const reportProtection = async (
   progress.done()
   for (const line of describeProtectionChanges(volumes, previous, protections))
     context.err.line(line)
+}
+
+const FORM_CHANGES = {
+  adopt: ['replicate volume', ''],
+  release: ['make a plain volume of', ''],
+  remount: ['mount volume', ' anew'],
+} as const
+
+/** It is part of `deploy`, so that a command which only wants the specs leaves the volumes alone. */
+const afterFormChanges = ({ project, replication }: DecidedUp, deploy: DeployStep): DeployStep => {
+  const { changes = [] } = replication ?? {}
+  if (changes.length === 0) return deploy
+  return {
+    ...deploy,
+    describe: async (state) => [
+      ...changes.map(({ type, volume: name, removed }) => {
+        const [verb, rest] = FORM_CHANGES[type]
+        return {
+          verb,
+          name,
+          rest: removed.length > 0 ? `${rest}, which stops ${removed.join(', ')}` : rest,
+        }
+      }),
+      ...((await deploy.describe?.(state)) ?? []),
+    ],
+    run: async (state, context) => {
+      const { changeForms } = await import('../volumes/replicated/change-form.ts')
+      const deps = depsOf(state, context)
+      await changeForms(project.name, changes, state.specs, deps).finally(deps.progress.done)
+      state.current = undefined
+      return deploy.run(state, context)
+    },
+  }
 }
 
 /** If `deploy` fails or is interrupted, this rejects once Docker Compose has the project back. */

@@ -8,7 +8,9 @@ import { type RememberedHost, requireCluster } from '../../connect/clusters/clus
 import { refuseOldHosts } from '../../connect/nodes/refuse-old-hosts.ts'
 import type { ContainerSummary, Docker } from '../../drivers/docker/client.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
+import { listReplicatedVolumes } from '../../spec/compose/replicated-volumes.ts'
 import type { ProjectSettings } from '../../spec/service/project-settings.ts'
+import { parseReplicaCopy } from '../../spec/service/replicated-volumes.ts'
 import type { Specs } from '../../spec/service/service-spec.ts'
 import { isJob, type ServiceSpec } from '../../spec/service/service-spec.ts'
 import type { ServiceView } from '../../views/service-view.ts'
@@ -27,6 +29,7 @@ import { type ComposeState, observeCompose } from '../take-over/check-take-over.
 import { type OtherHosts, observeOtherHosts } from '../take-over/other-hosts.ts'
 import { observeMissingVariables } from '../variables/missing-variables.ts'
 import type { MissingVariable } from '../variables/variable-sources.ts'
+import type { Replication } from '../volumes/replicated/observe-replication.ts'
 import {
   type CutCallers,
   chooseConverter,
@@ -66,6 +69,8 @@ export type ObservedEngine = UpRequest & {
   containers: readonly ContainerSummary[]
   /** Undefined unless Docker Compose has the project on this engine. */
   compose: ComposeState | undefined
+  /** Absent unless a volume is replicated, or is to be. The request then has the services that keep it. */
+  replication?: Replication
 }
 
 export type ObservedCluster = ObservedEngine &
@@ -128,14 +133,30 @@ export const openPreparation = async (
   return { docker, progress, connection, pendingImages: [] }
 }
 
-export const observeCluster = async (
+const withReplication = async (
   engine: ObservedEngine,
+  connection: ClusterConnection,
+): Promise<ObservedEngine> => {
+  const { hosts, volumes = [] } = connection.cluster
+  const hasKey = hosts.length > 1 && listReplicatedVolumes(engine.project).length > 0
+  if (!hasKey && !volumes.some(({ name }) => parseReplicaCopy(name))) return engine
+  const { observeReplication } = await import('../volumes/replicated/observe-replication.ts')
+  return { ...engine, ...(await observeReplication(engine, connection)) }
+}
+
+/** The services that end before a volume changes its form. */
+const listReplaced = ({ replication }: ObservedEngine): string[] =>
+  replication?.changes.flatMap(({ removed }) => removed) ?? []
+
+export const observeCluster = async (
+  written: ObservedEngine,
   prepared: Preparation,
   context: OperationContext,
 ): Promise<ObservedCluster> => {
+  const [{ docker }, connection] = [prepared, await prepared.connection]
+  const engine = await withReplication(written, connection)
   const { project, narrowed, options } = engine
   const { env, engine: target } = context
-  const [{ docker }, connection] = [prepared, await prepared.connection]
   const request = { ...engine, cluster: connection.cluster }
   let preview: Promise<UpPreview | undefined> | undefined
   const readStored = () => (preview ??= readPreview(connection, project.name))
@@ -149,7 +170,9 @@ export const observeCluster = async (
     networks: await readLocalNetworks(docker, narrowed),
     missingVariables: await observeMissingVariables(request, readStored),
     askableOrphans: isAsking
-      ? findOrphans(project, await readProjectServices(connection, project.name))
+      ? findOrphans(project, await readProjectServices(connection, project.name)).filter(
+          (name) => !listReplaced(engine).includes(name),
+        )
       : [],
   }
 }
@@ -210,7 +233,10 @@ export const observeDeploy = async (
   const up = { ...before, cluster, specs, settings, removed }
   const routing = await observeRoutes(up, problems, host)
   const renewal = await observeRenewal(up, host)
-  const previewed = await observePreview({ ...up, renewal }, connection)
+  const previewed = await observePreview(
+    { ...up, renewal, removed: [...removed, ...listReplaced(before)] },
+    connection,
+  )
   const open = (previewed.preview?.services ?? []).filter(
     ({ name, callers }) => callers && !findCallers(project, name),
   )

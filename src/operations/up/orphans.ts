@@ -63,8 +63,14 @@ export const warnOfKeptOrphans = ({
   options,
   deployed,
   removed,
-}: OrphanedUp & { deployed: readonly NamedService[]; removed: readonly string[] }): UpVerdict[] => {
-  const kept = findOrphans(project, deployed).filter((name) => !removed.includes(name))
+  replication,
+}: OrphanedUp & {
+  deployed: readonly NamedService[]
+  removed: readonly string[]
+  replication?: { changes: readonly { removed: readonly string[] }[] }
+}): UpVerdict[] => {
+  const ended = [...removed, ...(replication?.changes.flatMap((each) => each.removed) ?? [])]
+  const kept = findOrphans(project, deployed).filter((name) => !ended.includes(name))
   const isQuiet = options.dryRun || ignoresOrphans(project, options)
   return isQuiet || kept.length === 0 ? [] : [warning(describeOrphans(kept))]
 }

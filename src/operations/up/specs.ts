@@ -5,6 +5,7 @@ import { stableHash } from '../../lib/hash.ts'
 import type { ServiceInputs } from '../../spec/compose/assemble-spec.ts'
 import { type LoadedProject, variablesFor } from '../../spec/compose/load/open-project.ts'
 import { BACKUP_SERVICE } from '../../spec/service/backup.ts'
+import { keptVolume } from '../../spec/service/replicated-volumes.ts'
 import {
   findScalingObstacle,
   isJob,
@@ -205,14 +206,16 @@ export const adjustSpec = (
 ): ServiceSpec => ({
   ...spec,
   replicas: replicaCount(name, spec, options),
-  ...((isForced(name, options) || outdated.includes(name)) && {
-    version: stableHash([spec.version, nonce]),
-    config_hash: spec.version,
-  }),
+  ...((isForced(name, options) || outdated.includes(name)) &&
+    !keptVolume(spec) && {
+      version: stableHash([spec.version, nonce]),
+      config_hash: spec.version,
+    }),
   ...(options.timeout !== undefined && { replace_timeout: options.timeout }),
   ...(options.isAttached && !spec.members && { replaces_at_once: true }),
   ...(options.allowOutage && spec.members && { members: { ...spec.members, allows_outage: true } }),
-  ...(options.start === false && { no_start: true }),
+  // No container can be created on a replicated volume that is not mounted.
+  ...(options.start === false && !keptVolume(spec) && { no_start: true }),
 })
 
 const replicaCount = (name: string, spec: ServiceSpec, { scale = [] }: UpOptions): number => {

@@ -12,6 +12,7 @@ import type { ComposeProject } from '../../spec/compose/model.ts'
 import { volumeName } from '../../spec/compose/mounts.ts'
 import { listVolumeKeys } from '../../spec/compose/standby.ts'
 import { parseMemberVolume } from '../../spec/service/members.ts'
+import { parseReplicaCopy } from '../../spec/service/replicated-volumes.ts'
 import { parseCopyName } from '../../spec/service/volume-copies.ts'
 import type { VolumeView } from '../../views/volume-view.ts'
 import type { OperationContext } from '../context.ts'
@@ -74,7 +75,9 @@ const isDeclared = (
   { volumes, ofMembers }: NonNullable<VolumeScope['declared']>,
 ): boolean => {
   const { volume = name } = parseMemberVolume(name) ?? {}
-  return volumes.includes(ofMembers?.includes(volume) ? volume : name)
+  return volumes.includes(
+    ofMembers?.includes(volume) ? volume : (parseReplicaCopy(name)?.volume ?? name),
+  )
 }
 
 export const selectVolumes = (

@@ -6,6 +6,7 @@ import { CommandError } from '../../lib/command-error.ts'
 import { embedScript } from '../../lib/embed-script.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { isPlainVolume, runAmongVolumes } from '../../runtime/volumes/copies/copy-volumes.ts'
+import { parseReplicaCopy } from '../../spec/service/replicated-volumes.ts'
 import { type CopyRole, parseCopyName } from '../../spec/service/volume-copies.ts'
 import { listCopies, listCopyNames } from '../../views/diagnosis/copy-notes.ts'
 import { nameOfHost, shortVolumeName } from '../../views/diagnosis/custody-notes.ts'
@@ -29,6 +30,10 @@ export type ListedVolume = {
   /** For a complete copy: when it was copied or replaced, if that is known. */
   taken?: string | undefined
   copies: readonly { host: string; taken: string }[]
+  /** For one of the copies of a replicated volume. `progress` says why it is not whole. */
+  replicated?:
+    | { volume: string; is_whole: boolean; whole_copies: number; progress?: string | undefined }
+    | undefined
 }
 
 /** What the records know is listed even if its host does not answer. */
@@ -84,6 +89,7 @@ const describeVolume = (placement: PlacementView, hostId: string, name: string):
     state: isSuperseded ? 'superseded' : isOutdated ? 'outdated' : state,
     service: records[0] && `${records[0].project}/${records[0].service}`,
     copy_of: copy?.volume,
+    replicated: describeReplication(placement, hostId, name),
     taken: listCopies(placement).find(
       (each) => each.to === hostId && listCopyNames(each).includes(name),
     )?.taken,
@@ -93,6 +99,19 @@ const describeVolume = (placement: PlacementView, hostId: string, name: string):
         : [],
     ),
   }
+}
+
+const describeReplication = (
+  { replicas }: PlacementView,
+  hostId: string,
+  name: string,
+): ListedVolume['replicated'] => {
+  const { volume, number } = parseReplicaCopy(name) ?? {}
+  const keepers = replicas.filter(({ copy_of }) => copy_of && copy_of === volume)
+  const own = keepers.find((each) => each.number === number && each.host === hostId)
+  if (!volume || !own) return undefined
+  const whole_copies = keepers.filter(({ ready }) => ready).length
+  return { volume, is_whole: own.ready, whole_copies, progress: own.status?.health?.output }
 }
 
 const measureVolumes = async (

@@ -6,6 +6,7 @@ import { listStoredCopies } from '../../scheduler/custody/stored-copies.ts'
 import { listLoggedRuns } from '../../scheduler/jobs/scheduled-runs.ts'
 import { quorumMargin } from '../../scheduler/liveness.ts'
 import type { ClusterState } from '../../scheduler/state.ts'
+import { isNetworkShare } from '../../spec/container/network-share.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import { checkTakeover } from '../custody/check-takeover.ts'
 import { findFailoverObstacle } from '../custody/plan-failover.ts'
@@ -52,7 +53,8 @@ const findUncopyableData = (source: string, state: ClusterState): RiskCause[] =>
 export const listDriverVolumes = ({ host }: ServiceSpec): string[] =>
   (host.Mounts ?? []).flatMap(({ Source = '', VolumeOptions }) => {
     const { Name = 'local', Options = {} } = VolumeOptions?.DriverConfig ?? {}
-    return Name === 'local' && Object.keys(Options).length === 0 ? [] : Source
+    const isPlain = Name === 'local' && Object.keys(Options).length === 0
+    return isPlain || isNetworkShare({ Name, Options }) ? [] : Source
   })
 
 const findMissingProtection = (unit: StrandedUnit): RiskCause[] => {

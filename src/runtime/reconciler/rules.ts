@@ -2,6 +2,7 @@
 // next rule.
 
 import { AWAITS_PRE_START, RUNS_POST_START, RUNS_PRE_START } from '../../spec/service/hooks.ts'
+import { isKeeperContainer } from '../../spec/service/replicated-volumes.ts'
 import { isFinalState } from '../../spec/task/status.ts'
 import { awaitsPostStart, awaitsPreStart } from '../hooks/hook-state.ts'
 import { isUp, type ObservedContainer } from '../observed-container.ts'
@@ -25,6 +26,9 @@ type ContainerRule = (
 
 /** A registry that hangs must not keep later tasks from starting. */
 export const MAX_PULL_HOLD_MS = 60_000
+
+/** How often the repair of a replicated volume is reported. */
+const PROGRESS_MS = 3_000
 
 export const decide = (context: RuleContext): TaskDecision => {
   const container = primaryContainer(context)
@@ -131,7 +135,10 @@ const keepRunning: ContainerRule = ({ task, history, input }, container) => {
   if (!history.run) return { state: 'running' }
   const stableAt = history.failures > 0 ? history.run.since + STABLE_MS : 0
   const restartAt = unhealthyRestartAt(history.health, task.restartUnhealthy)
-  const deadlines = [history.run.upAt, stableAt, restartAt, crashesEndAt(history)]
+  // The engine sends no event when only the output of a health check changes.
+  const hasProgress = isKeeperContainer(container.labels) && container.health?.status !== 'healthy'
+  const progressAt = hasProgress ? input.now + PROGRESS_MS : 0
+  const deadlines = [history.run.upAt, stableAt, restartAt, crashesEndAt(history), progressAt]
   const wakeAt = Math.min(...deadlines.filter((at) => at > input.now))
   return { state: 'running', ...(wakeAt < Number.POSITIVE_INFINITY && { wakeAt }) }
 }

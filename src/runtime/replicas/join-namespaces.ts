@@ -45,7 +45,9 @@ export const joinNamespaces = (task: Task, replica: Replica, context = NO_OWNERS
   if (names.length === 0 || replica.intent !== 'run') return task
   const owners = findOwners(replica, context)
   // `serfnode create` starts no owner, and needs only their containers.
-  const awaited = names.filter((name) => task.desiredState !== 'created' || !owners.has(name))
+  const awaited = names.filter(
+    (name) => task.desiredState !== 'created' || !owners.has(name) || isMount(replica.spec, name),
+  )
   const dependencies = [
     ...task.dependencies,
     ...awaited.flatMap((name) => awaitOwner(replica.spec, name, owners.get(name), context)),
@@ -60,6 +62,9 @@ export const joinNamespaces = (task: Task, replica: Replica, context = NO_OWNERS
     desired: desired && { ...desired, body: withNamespaces(desired.body, replica.spec, ids) },
   }
 }
+
+const isMount = ({ replicated }: ServiceSpec, name: string): boolean =>
+  replicated?.some(({ service }) => service === name) === true
 
 /** `ids`: by service name, the container of each owner. */
 export const withNamespaces = (
@@ -112,14 +117,14 @@ const findOwners = (
 
 /** `depends_on` applies to every start: a VPN that has just started has no firewall yet. */
 const awaitOwner = (
-  { needs }: ServiceSpec,
+  spec: ServiceSpec,
   name: string,
   container: ObservedContainer | undefined,
   context: OwnerContext,
 ): TaskDependency[] => {
-  const needsHealth = needs.some(
-    ({ service, condition }) => service === name && condition === 'service_healthy',
-  )
+  const needsHealth =
+    isMount(spec, name) ||
+    spec.needs.some(({ service, condition }) => service === name && condition === 'service_healthy')
   const isMet = needsHealth ? context.isReady : context.hasStarted
   if (container && hasNamespaces(container) && isMet(container)) return []
   const description = needsHealth ? `${name} to be healthy` : name

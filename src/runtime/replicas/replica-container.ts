@@ -11,6 +11,7 @@ import { toHookLabel } from '../hooks/hook-label.ts'
 import type { LocalImageNames } from '../images/find-image.ts'
 import { LABEL } from '../labels.ts'
 import { legacyHostConfig, legacyUdpAlias } from '../migrations/network/legacy-container.ts'
+import { withReplicatedMounts } from '../mounts/replicated-mounts.ts'
 import { resolveMounts } from '../mounts/resolve-mounts.ts'
 import { replicaPortBindings } from '../ports/port-bindings.ts'
 import type { DesiredContainer } from '../reconciler/task.ts'
@@ -111,7 +112,7 @@ export const serviceContainerBody = (
     },
     HostConfig: {
       ...(logConfig && { LogConfig: logConfig }),
-      ...resolveMounts(spec, images),
+      ...withReplicatedMounts(resolveMounts(spec, images), spec),
       ...legacyHostConfig(project, spec, dns),
       RestartPolicy: { Name: 'no' },
     },

@@ -4,13 +4,15 @@
 
 import { parseReplicaId, type ReplicaSlot } from '../../lib/replica-key.ts'
 import type { ContainerEndpoint } from '../../network/topology/topology.ts'
+import { mountedVolume } from '../../spec/service/replicated-volumes.ts'
 import {
   isJob,
   needsQuorum,
   type ServiceSpec,
   updateOrder,
 } from '../../spec/service/service-spec.ts'
-import type { ObservedContainer } from '../observed-container.ts'
+import { joinedContainers } from '../labels.ts'
+import { isUp, type ObservedContainer } from '../observed-container.ts'
 import type { HostAssignments, ServiceAssignment } from './assignments.ts'
 import { advanceDrain, type Drain, type DrainInput } from './drain.ts'
 
@@ -167,10 +169,22 @@ const mustWaitForTurn = ({ slot: { number }, assignment, containers }: SlotState
 /** A slot that is no longer assigned here drains, unless other services still need it. */
 const retireSlot = (state: SlotState, input: RolloutInput): RolloutDecision[] => {
   const { assignment, containers } = state
-  if (assignment.deletion === 'later') return containers.map((container) => keep(state, container))
+  if (assignment.deletion === 'later' || isMountInUse(state, input))
+    return containers.map((container) => keep(state, container))
   const drainMs = mustStopAtOnce(assignment) ? 0 : input.drainMs
   return containers.map((container) => drain(state, container, drainMs, input))
 }
+
+/** On a drained host, its users may still have to start elsewhere. */
+const isMountInUse = (
+  { assignment: { spec }, containers }: SlotState,
+  input: RolloutInput,
+): boolean =>
+  mountedVolume(spec) !== undefined &&
+  spec.placement.is_global &&
+  input.containers.some(
+    (user) => isUp(user) && containers.some(({ id }) => joinedContainers(user.labels).includes(id)),
+  )
 
 /** A deleted service or a scheduled job has no clients, and a singleton may not linger. */
 const mustStopAtOnce = ({ deletion, spec, stopsAtOnce = false }: ServiceAssignment): boolean =>

@@ -15,6 +15,7 @@ import {
 } from '../desired-state.ts'
 import type { DesiredService, ServiceEdit } from '../state.ts'
 import type { ClusterView } from '../view.ts'
+import { checkVolumeForms } from '../volumes/replicated-volumes.ts'
 import { writeEdits } from '../write-edits.ts'
 import { recordReleases } from './new-release.ts'
 import { queueRollbacks } from './rollback-queue.ts'
@@ -84,6 +85,8 @@ const planRollbackEdit = (
     throw new SchedulerError('conflict', target.obstacle, { steps: target.steps })
   const [spec, { home }] = [withCurrentSettings(current.spec, target.spec), target]
   if (spec.version !== (expectedVersion ?? spec.version)) throw changedMeanwhile(serviceKey)
+  const changed = checkVolumeForms(serviceKey, spec, view.state)
+  if (changed) throw new SchedulerError('conflict', changed.text, { steps: changed.steps })
   const bypassed = findBypassedRoute(spec, view.state.routes?.get(serviceKey)?.routes ?? [])
   if (bypassed)
     throw new SchedulerError(

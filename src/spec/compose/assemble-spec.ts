@@ -20,6 +20,7 @@ import { toMounts } from './mounts.ts'
 import { tcpPorts, toPortBindings } from './networks/ports.ts'
 import { hasData, imageHasData, partitionPolicy, replicaCount, toPlacement } from './placement.ts'
 import { withPolicies } from './policies.ts'
+import { isSharedMount, listReplicatedMounts } from './replicated-volumes.ts'
 import { isServer, toRestartPolicy, withUnhealthyRestarts } from './restart-policy.ts'
 import { toStandbyPolicy } from './standby.ts'
 import { toVersionedForm } from './versioned-form.ts'
@@ -79,9 +80,11 @@ export const assembleSpec = (
   const versioned = toFields(toVersionedForm(service, image.variables ?? []))
   const { arch } = image.platform ?? image
   const hooks = toServiceHooks(service, hookImages)
+  const replicated = listReplicatedMounts(project, service)
   const extensions = {
     ...(templates.length > 0 && { templates }),
     ...(service['x-serfnode']?.api && { uses_api: true }),
+    ...(replicated.length > 0 && { replicated }),
   }
   // An extra that does not apply leaves the version as earlier releases computed it.
   const versionedExtras = [
@@ -136,7 +139,7 @@ export const holdsData = (
   project: ComposeProject,
   service: ComposeService,
   image: ServiceImageInfo,
-): boolean => hasData(service, image.volumes) && mustStopFirst(project, service, image)
+): boolean => hasData(project, service, image.volumes) && mustStopFirst(project, service, image)
 
 const mustStopFirst = (
   project: ComposeProject,
@@ -145,7 +148,7 @@ const mustStopFirst = (
 ): boolean =>
   imageHasData(service, image.volumes) ||
   partitionPolicy(project, service) === 'majority' ||
-  (service.volumes ?? []).some(mayWrite) ||
+  (service.volumes ?? []).some((mount) => mayWrite(mount) && !isSharedMount(project, mount)) ||
   service.volumes_from !== undefined ||
   service.deploy?.update_config?.order === 'stop-first'
 

@@ -8,6 +8,7 @@ import type { ComposeProject, ComposeService } from './model.ts'
 import { type Finding, findIf } from './parse/context.ts'
 import { replicaCount } from './placement.ts'
 import { findDatabaseMistakes } from './postgres-recipe.ts'
+import { findReplicationConflicts } from './replicated-volumes.ts'
 import { findStandbyObstacle } from './standby.ts'
 
 type Services = ComposeProject['services']
@@ -187,6 +188,7 @@ const RULES: readonly Rule[] = [
   awaitsNoSchedule,
   canUseStandby,
   canHaveMembers,
+  (service, { project, all }) => findReplicationConflicts(service, project, all),
   findDatabaseMistakes,
 ]
 

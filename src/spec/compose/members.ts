@@ -6,6 +6,7 @@ import type { ComposeProject, ComposeService } from './model.ts'
 import { type Finding, findIf } from './parse/context.ts'
 import { splitCheckTarget } from './parse/members.ts'
 import { hasFolder, replicaCount } from './placement.ts'
+import { isReplicated, mountsShare } from './replicated-volumes.ts'
 import { listVolumeKeys } from './standby.ts'
 
 export const withMembers = (service: ComposeService, spec: ServiceSpec): ServiceSpec => {
@@ -109,7 +110,13 @@ export const findSwarmMembers = (service: ComposeService, project: ComposeProjec
     ),
   ]
   const hasMembers = Boolean(service['x-serfnode']?.members)
-  const [shared] = hasMembers ? [] : listVolumeKeys(service)
+  const [shared] = hasMembers
+    ? []
+    : listVolumeKeys(service).filter(
+        (source) =>
+          !isReplicated(project, source) &&
+          !mountsShare(project, { type: 'volume', source, target: '' }),
+      )
   const perHost = service.deploy?.placement?.max_replicas_per_node || Number.POSITIVE_INFINITY
   return [
     ...templated.map((path) => ({

@@ -2,6 +2,7 @@ import { UNIVERSAL_PATHS } from '../container/mount-path.ts'
 import type { PlacementConstraint, PlacementSpec } from '../service/service-spec.ts'
 import type { ComposeMount, ComposeProject, ComposeService } from './model.ts'
 import { volumeName } from './mounts.ts'
+import { isOnAllHosts, mountsShare } from './replicated-volumes.ts'
 
 const CONSTRAINT =
   /^\s*(node\.(?:id|hostname|role|platform\.(?:os|arch))|(?:node|engine)\.labels\.[^\s=!]+)\s*(==|!=)\s*(\S.*?)\s*$/
@@ -17,10 +18,16 @@ export const partitionPolicy = (
   project: ComposeProject,
   service: ComposeService,
 ): 'both' | 'majority' => {
-  const { on_cut, members, schedule } = service['x-serfnode'] ?? {}
+  const { on_cut, members, schedule, autoscale } = service['x-serfnode'] ?? {}
   // Members find their own majority.
   const inherited = members ? undefined : project['x-serfnode']?.on_cut
-  return on_cut ?? inherited ?? (schedule ? 'majority' : 'both')
+  // A single replica may be a database, which a second one on the same share would corrupt.
+  const writesShare =
+    replicaCount(service) === 1 &&
+    service.deploy?.mode !== 'global' &&
+    !autoscale &&
+    service.volumes?.some((mount) => !mount.read_only && mountsShare(project, mount))
+  return on_cut ?? inherited ?? (schedule || writesShare ? 'majority' : 'both')
 }
 
 type PlacementInputs = {
@@ -43,7 +50,8 @@ export const toPlacement = (
   inputs: PlacementInputs,
 ): PlacementSpec => {
   const service = project.services[name] ?? {}
-  const { volumes: mounts = [], deploy: { mode, placement, resources } = {} } = service
+  const { deploy: { mode, placement, resources } = {} } = service
+  const mounts = listLocalMounts(project, service)
   const sourcesOf = (type: string): string[] =>
     mounts.flatMap((mount) => (mount.type === type && mount.source) || [])
   const sharesVolumes = Object.entries(project.services).some(([other, { volumes_from = [] }]) =>
@@ -65,7 +73,7 @@ export const toPlacement = (
     cpus,
     ...(inputs.arch !== undefined && { arch: inputs.arch }),
     volumes: sourcesOf('volume').map((key) => volumeName(project, key)),
-    has_data: hasData(service, inputs.imageVolumes),
+    has_data: hasData(project, service, inputs.imageVolumes),
     has_folder: hasFolder(service),
     of_home: [
       ...hostBinds(service).map(({ source }) => `path ${source}`),
@@ -80,9 +88,16 @@ export const toPlacement = (
 export const replicaCount = ({ deploy, scale }: ComposeService): number =>
   deploy?.replicas ?? scale ?? 1
 
-export const hasData = (service: ComposeService, imageVolumes: readonly string[]): boolean =>
+const listLocalMounts = (project: ComposeProject, { volumes = [] }: ComposeService) =>
+  volumes.filter((mount) => !isOnAllHosts(project, mount))
+
+export const hasData = (
+  project: ComposeProject,
+  service: ComposeService,
+  imageVolumes: readonly string[],
+): boolean =>
   imageHasData(service, imageVolumes) ||
-  (service.volumes ?? []).some(({ type }) => type === 'volume') ||
+  listLocalMounts(project, service).some(({ type }) => type === 'volume') ||
   hasFolder(service)
 
 /** An image's volume holds no data if it is a node's /serfnode, or if the service mounts over it. */

@@ -43,12 +43,15 @@ const toAutoscale = (settings: ComposeAutoscale): Autoscale => {
   }
 }
 
-/** Follows "because". It needs the spec, since an image may declare a volume. */
-export const findAutoscaleObstacle = (spec: ServiceSpec): string | undefined => {
+/** Follows "because". It needs the spec, since an image may declare a volume. On too few hosts, a `replicated` volume is a plain one. */
+export const findAutoscaleObstacle = (
+  spec: ServiceSpec,
+  replicated: readonly string[] = [],
+): string | undefined => {
   const { placement, autoscale, host, networking } = spec
-  if (placement.volumes.length > 0 || placement.has_folder)
+  if (placement.volumes.some((name) => !replicated.includes(name)) || placement.has_folder)
     return 'it has data in a volume or a writable folder'
-  if (placement.has_data)
+  if (placement.has_data && placement.volumes.length === 0)
     return 'it has data in an anonymous volume; if that is only a cache, mount a tmpfs there'
   if (isJob(spec)) return 'it is a job'
   const fixedBy = findScalingObstacle(spec)

@@ -51,7 +51,7 @@ export type ComposeDump = {
 /** `extensions` has the names that `CREATE EXTENSION` takes. */
 export type ComposeDatabase = { owner: string; password: string; extensions?: string[] }
 
-export type VolumeExtension = { standby?: ComposeStandby }
+export type VolumeExtension = { standby?: ComposeStandby; replicated?: boolean }
 
 export type ComposeStandby = {
   every: string

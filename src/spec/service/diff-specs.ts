@@ -51,7 +51,7 @@ const containerSettings = (spec: ServiceSpec): Settings => {
     // The id of one image may differ between engines.
     image: [spec.image, spec.image_mark, spec.image_platform],
     command: [Entrypoint, Cmd],
-    volumes: [Mounts, Binds],
+    volumes: [Mounts, Binds, spec.replicated],
     ports: [ports, PortBindings],
     expose: Object.keys(ExposedPorts ?? {}).filter((port) => !published.includes(port)),
     networks: [

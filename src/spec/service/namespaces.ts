@@ -4,9 +4,13 @@ import type { ServiceSpec } from './service-spec.ts'
 
 export const NAMESPACE_KINDS = ['network', 'pid', 'ipc'] as const
 
-/** The names of the services whose namespaces this one joins. */
-export const namespaceOwners = ({ networking }: Pick<ServiceSpec, 'networking'>): string[] => [
+/** The names of the services whose namespaces this one joins. The mount of a replicated volume ends with its container too. */
+export const namespaceOwners = ({
+  networking,
+  replicated = [],
+}: Pick<ServiceSpec, 'networking' | 'replicated'>): string[] => [
   ...new Set(NAMESPACE_KINDS.flatMap((kind) => networking?.namespaces?.[kind] ?? [])),
+  ...replicated.map(({ service }) => service),
 ]
 
 /** Whether going from `spec` to `other` would take the service off its owner's network. */

@@ -19,6 +19,7 @@ import { MountedPathSchema } from './mounted-paths.ts'
 import { hasFixedAddress, ServiceNetworkingSchema } from './networking.ts'
 import { AutoscaleSchema, ScheduleSchema } from './policies.ts'
 import { CallersSchema } from './reachable-from.ts'
+import { keptVolume, ReplicatedMountsSchema } from './replicated-volumes.ts'
 import { StandbySchema } from './standby.ts'
 import { VariableNamesSchema } from './variable-names.ts'
 
@@ -179,6 +180,8 @@ export const ServiceSpecSchema = v.object({
   autoscale: v.optional(AutoscaleSchema),
   /** That of its volumes. It does not count towards `version`. */
   standby: v.optional(StandbySchema),
+  /** Its replicated volumes, which are not in `placement.volumes`. */
+  replicated: v.optional(ReplicatedMountsSchema),
   members: v.optional(MembersSchema),
   /** It does not count towards `version`. */
   primary: v.optional(PrimaryCheckSchema),
@@ -253,11 +256,13 @@ export const writesData = ({ placement, in_place }: ServiceSpec): boolean =>
 /** The setting that fixes the replica count of a service. */
 export const findScalingObstacle = ({
   placement,
+  container,
   container_name,
   host,
   networking,
   schedule,
 }: ServiceSpec): string | undefined => {
+  if (keptVolume({ container })) return 'the job of keeping a replicated volume'
   if (placement.is_global) return 'mode: global'
   if (schedule) return 'a schedule'
   if (container_name !== undefined) return 'a container_name'

@@ -29,7 +29,10 @@ export const StandbySchema = v.object({
 export type StandbyPolicy = v.InferOutput<typeof StandbySchema>
 
 /** How the writers of a volume are kept from spoiling a copy. */
-export type Consistency = Pick<StandbyPolicy, 'consistency' | 'max_pause' | 'hook'>
+export type Consistency = Pick<StandbyPolicy, 'consistency' | 'max_pause' | 'hook'> & {
+  /** They are not: the files are copied as they are. */
+  isLive?: true
+}
 
 export const DEFAULT_CONSISTENCY: Consistency = { consistency: 'pause', max_pause: 30_000 }
 

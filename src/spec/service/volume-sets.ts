@@ -36,6 +36,9 @@ export const VolumeSetSchema = v.strictObject({
   constraints: v.array(v.strictObject({ key: v.string(), is: v.boolean(), value: v.string() })),
   is_pinned: described(v.boolean(), 'A service uses a path or device of the host where `up` ran.'),
   volumes: v.array(SetVolumeSchema),
+  replicated: v.optional(
+    describedString('The key of its one volume, if that is replicated. `host` has it mounted.'),
+  ),
 })
 
 export const OmissionSchema = v.strictObject({ service: ServiceKeySchema, what: v.string() })

@@ -3,6 +3,7 @@
 
 import { isCopyUseless } from '../container/file-targets.ts'
 import type { ProjectSettings } from '../service/project-settings.ts'
+import { keptVolume } from '../service/replicated-volumes.ts'
 import { isSystemSpec, runsAtUp, type ServiceSpec } from '../service/service-spec.ts'
 
 export type VersionedKey = {
@@ -39,6 +40,7 @@ export const VERSIONED_KEYS = {
   'short-failover': { key: 'failover.after below 2m', inService: (spec) => failsOverEarly(spec) },
   backup: { key: 'x-serfnode.backup', inService: (spec) => spec.schedule?.backup },
   'reachable-from': { key: 'x-serfnode.reachable_from', inService: (spec) => spec.reachable_from?.length },
+  replicated: { key: 'x-serfnode.replicated', inService: (spec) => spec.replicated ?? keptVolume(spec) },
 } as const satisfies Record<string, VersionedKey>
 
 export type Capability = keyof typeof VERSIONED_KEYS

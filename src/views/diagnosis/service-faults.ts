@@ -8,6 +8,7 @@ import type { TaskStatus } from '../../spec/task/status.ts'
 import { CRASH_LOOP, UNKNOWN } from '../../spec/task/task-state.ts'
 import type { HostView, ReplicaView } from '../placement-view.ts'
 import type { ServiceView } from '../service-view.ts'
+import { describeWholeCopies } from '../text/describe-copies.ts'
 import { formatRelease } from '../text/release-id.ts'
 import { formatWaits } from '../text/task-reason.ts'
 import { type DiagnosisInput, hostFaultId, type LinkedFault } from './problem.ts'
@@ -114,10 +115,16 @@ const findOutage = (
   }
 }
 
-const describeReady = ({ members_needed }: ServiceView, ready: number, total: number): string =>
-  members_needed === undefined
-    ? `${ready} of ${total} replicas ready`
-    : `${ready} of ${total} members ready (${members_needed} needed)`
+const describeReady = (
+  { members_needed, copies_of }: ServiceView,
+  ready: number,
+  total: number,
+): string =>
+  copies_of
+    ? describeWholeCopies(ready)
+    : members_needed === undefined
+      ? `${ready} of ${total} replicas ready`
+      : `${ready} of ${total} members ready (${members_needed} needed)`
 
 /** Undefined if it works, is on its way, or has been stopped by a user. */
 const findFailing = (
@@ -126,6 +133,14 @@ const findFailing = (
 ): Failing | undefined => {
   const { ready, stuck, steps, unfit } = replica
   const { state, host, status } = diagnoseReplica(replica, placement.hosts)
+  const repair = replica.copy_of && !ready && state !== UNKNOWN && status?.health?.output
+  if (repair)
+    return {
+      state,
+      detail: `copy ${replica.number} on ${host?.name} ${repair}`,
+      hosts: [],
+      hasLog: true,
+    }
   if (status && FAILING_STATES.includes(state))
     return { state, detail: describeStatus(status, host), hosts: [], hasLog: mayHaveLog(status) }
   if (ready || replica.status?.state === 'stopped') return undefined

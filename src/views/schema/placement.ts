@@ -52,6 +52,11 @@ export const ReplicaSchema = v.strictObject({
   /** It is being placed, migrates to `host`, or is a member that a drain has yet to stop. */
   moving: v.boolean(),
   members_needed: v.optional(described(CountSchema, 'For a member: how many its service needs.')),
+  copy_of: v.optional(
+    describedString(
+      'The replicated volume of which it keeps a copy. That is whole while it is `ready`.',
+    ),
+  ),
   primary: v.optional(
     described(v.boolean(), "For a service with `primary`: whether the service's name leads to it."),
   ),

@@ -19,3 +19,17 @@ export const RiskSchema = v.strictObject({
 })
 
 export type Risk = InferReadonly<typeof RiskSchema>
+
+export const ImpactSchema = v.strictObject({
+  service: describedString('`PROJECT/NAME`'),
+  outage_s: v.optional(
+    described(v.number(), 'How long it would fail or stand still. Absent: until a user acts.'),
+  ),
+  waits_for: v.optional(
+    describedString('The service that it depends on, if that decides `outage_s`.'),
+  ),
+  loss: describedString('`none`, `since-copy`, `unreplicated` or `all`. More may be added.'),
+  loss_s: v.optional(described(v.number(), 'With `since-copy`: the time between two copies.')),
+})
+
+export type Impact = InferReadonly<typeof ImpactSchema>

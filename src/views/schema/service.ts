@@ -43,6 +43,9 @@ export const ProjectServiceSchema = v.strictObject({
   wanted: described(CountSchema, 'The desired number of replicas.'),
   ready: described(CountSchema, 'The number of replicas that receive connections.'),
   members_needed: v.optional(described(CountSchema, 'With `members`: how many must be ready.')),
+  copies_of: v.optional(
+    describedString('The replicated volume whose copies it keeps. `ready` counts the whole ones.'),
+  ),
   has_primary: v.optional(described(v.boolean(), 'With `primary`: a replica passes that check.')),
   warning: v.optional(describedString('The header `Serfnode-Warning` that its primary sends.')),
   trouble: v.optional(

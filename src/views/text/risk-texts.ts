@@ -18,7 +18,7 @@ export const RISK_TEXTS = {
   'old-host': ['an older Serfnode on SUBJECT', 'update it with', { command: 'serfnode upgrade' }],
   'writable-folder': [
     'writable mount of SUBJECT',
-    'add :ro if it is only read; otherwise make it a volume, which can have a standby copy; in its project',
+    'add :ro if it is only read; otherwise make it a volume, which can be replicated; in its project',
     { command: 'serfnode volume convert SUBJECT' },
   ],
   'writable-file': [
@@ -47,8 +47,8 @@ export const RISK_TEXTS = {
     'stop the service, copy the files into a plain volume, and mount that with a standby copy',
   ],
   'no-standby': [
-    'no standby copy of SUBJECT',
-    `add to the volume: ${STANDBY}; a failover needs three hosts, and loses the writes since the last copy`,
+    'no copy of SUBJECT',
+    `for uploads and small stores, add to the volume: x-serfnode: { replicated: true }; for a large database, ${STANDBY}, which loses the writes since the last copy; both need three hosts`,
   ],
   'anonymous-volume': [
     'an anonymous volume at SUBJECT',

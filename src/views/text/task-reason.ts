@@ -17,7 +17,9 @@ export const formatChildReason = (child: Task, nowMs: number): string => {
     waiting_for && waiting_for.length > 0 ? `waits for ${formatWaits(waiting_for)}` : '',
     formatLastExit(child, nowMs),
     health?.status === 'unhealthy' ? formatUnhealthy(health, nowMs) : '',
-    health?.status === 'starting' ? 'its health check has not succeeded yet' : '',
+    health?.status === 'starting'
+      ? (health.output ?? 'its health check has not succeeded yet')
+      : '',
     retryInMs > 0 ? `next try in ${formatAge(retryInMs)}` : '',
     ...warnings,
   ]

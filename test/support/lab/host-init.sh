@@ -10,6 +10,8 @@ hostname "$2"
 # The host's private folders. It shares the rest of the file system with this machine.
 resolv=$(readlink -f /etc/resolv.conf || true)
 mount -t tmpfs -o mode=755 tmpfs /run
+# As under systemd. A replicated volume reaches its users through it.
+mount --make-shared /run
 for each in /etc/docker /var/lib/docker /srv; do
   if [ ! -d "$each" ]; then
     echo "$each" >>"$4"

@@ -8,6 +8,7 @@ import { toRiskPrefixes } from '../../../operations/hosts/report-risks.ts'
 import { formatAge } from '../../../spec/units.ts'
 import { type ClusterProblem, isCritical } from '../../../views/diagnosis/problem.ts'
 import { predictTakeover } from '../../../views/diagnosis/takeover-faults.ts'
+import { describeImpact } from '../../../views/text/describe-impact.ts'
 import { describeRisks, formatAllRisks } from '../../../views/text/describe-risks.ts'
 import { replicaHostName, replicaName } from '../../../views/text/replica-labels.ts'
 import { type CommandContext, defineCommand, jsonOption, listOption } from '../../command.ts'
@@ -22,13 +23,13 @@ const printRisks = async (
   context: CommandContext,
 ) => {
   const { out } = context
-  const { hosts, risks } = await host.get('/v1/risks')
+  const { hosts, risks, impacts = [] } = await host.get('/v1/risks')
   if (json) {
     const described = risks.map((risk) => {
       const { reason, steps } = describeRisks([risk])
       return { ...risk, reason, steps, advice: formatSteps(steps) }
     })
-    out.print(JSON.stringify({ hosts, outages, risks: described, backups }, null, 2))
+    out.print(JSON.stringify({ hosts, outages, risks: described, impacts, backups }, null, 2))
   } else if (hosts < 2)
     out.line(
       `all services stop with the only host; to add another: ${commandPrefix(context)} host add`,
@@ -37,6 +38,8 @@ const printRisks = async (
     const [headline, ...lines] = formatAllRisks(risks, toRiskPrefixes(context))
     const caveat = outages.length > 0 ? 'apart from what is down now, ' : ''
     for (const line of [caveat + headline, ...lines]) out.line(line)
+    if (impacts.length > 0) out.line('in the worst case of each service:')
+    for (const each of impacts) out.line(`  ${describeImpact(each)}`)
   }
   if (!json) for (const each of backups) out.line(describeBackupAge(each, context))
 }
@@ -51,7 +54,7 @@ const describeBackupAge = ({ project, last_good }: BackupAge, context: CommandCo
 export const whatIf = defineCommand<WhatIfCommandOptions>({
   summary: 'show what would stop or move if a host died',
   description:
-    "Lists the services that one host's death would stop, each with the reason and the smallest change that helps. With --kill, shows which hosts would take over. This is a simulation: nothing changes. See docs/data/surviving-a-host.md.",
+    "Lists the services that one host's death would stop, each with the reason and the smallest change that helps, and the time and the data that each service would lose. With --kill, shows which hosts would take over. This is a simulation: nothing changes. See docs/data/surviving-a-host.md.",
   arguments: [],
   options: [listOption('--kill <host>', 'the host that dies (may be repeated)'), jsonOption()],
   examples: [

@@ -6,6 +6,7 @@ import { isSystemPath } from '../../../spec/container/mount-path.ts'
 import { BACKUP_SERVICE, type BackupSettings } from '../../../spec/service/backup.ts'
 import { listBindMounts } from '../../../spec/service/mounted-paths.ts'
 import { mentions } from '../../../spec/service/reachable-from.ts'
+import { keptVolume } from '../../../spec/service/replicated-volumes.ts'
 import { isSuspended, runsAtUp, type ServiceSpec } from '../../../spec/service/service-spec.ts'
 import { targetName } from '../../lifecycle/replica-target.ts'
 import { selectSpecs, withNeeded } from '../deployed-specs.ts'
@@ -46,7 +47,8 @@ export const planOutage = (
   const folders = listWritablePaths(deployed).filter(({ path }) =>
     paths.some((part) => part.path === path),
   )
-  const mountsData = ({ placement, host }: ServiceSpec): boolean =>
+  const mountsData = ({ placement, host, replicated = [] }: ServiceSpec): boolean =>
+    replicated.some(({ volume }) => volumes.includes(volume)) ||
     placement.volumes.some((name) => volumes.includes(name)) ||
     listBindMounts(host).some(
       ({ source }) =>
@@ -54,6 +56,8 @@ export const planOutage = (
     )
   const isWriter = (key: string, spec: ServiceSpec): boolean => {
     const [, name] = splitServiceKey(key)
+    // The present files are saved through them.
+    if (keptVolume(spec)) return false
     if (!isInProject(key, project))
       return mountsData(spec) || dumped.some((each) => reaches(spec, project, each, own[each]))
     if (loaders.includes(name)) return false

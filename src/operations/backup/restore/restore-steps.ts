@@ -29,6 +29,8 @@ export type RestoreActions = {
   /** From the Compose file, without starting them. */
   create(services: readonly string[]): Promise<void>
   deploy(services: readonly string[]): Promise<void>
+  /** The services that must not be deployed while these volumes are replaced, because some are replicated. */
+  listReplicators(volumes: readonly string[]): Promise<string[]>
   stop(services: readonly string[]): Promise<void>
   start(running: readonly string[]): Promise<void>
   /** Starts only the replicas of `services` and of what those need, and waits until they are ready. */
@@ -180,7 +182,9 @@ const replaceData = async (
   await saveMore(present)
   await actions.stop(outage.databases)
   // A deployed service would tie its volumes to the removed host that had its folder.
-  await actions.remove(created)
+  const replicators = await actions.listReplicators(sets.flatMap((set) => set.volumes))
+  if (replicators.length > 0) progress.isChanged = true
+  await actions.remove([...created, ...replicators])
   if (volumes) {
     progress.isChanged = true
     const services = sets.flatMap((set) => set.services)
@@ -194,7 +198,7 @@ const replaceData = async (
     // A service that had lost its volume has started on the new one.
     await actions.stop(outage.writers)
   }
-  await actions.create(created)
+  await actions.create([...created, ...(hasData ? replicators : [])])
   const located = locatePaths(paths, await actions.observe())
   await saveMore({ paths: paths.flatMap(({ path }) => (present.paths.includes(path) ? [] : path)) })
   if (paths.length > 0) {

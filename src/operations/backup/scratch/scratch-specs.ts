@@ -1,10 +1,12 @@
 // Turns services into those of a scratch copy: one replica each, on new volumes and internal networks. Pure.
+
 import type { HostConfig, MountSpec } from '../../../drivers/docker/container-types.ts'
 import { stableHash } from '../../../lib/hash.ts'
 import { toNetworkDefinition } from '../../../spec/compose/networks/network-definition.ts'
 import { isSystemPath, UNIVERSAL_PATHS } from '../../../spec/container/mount-path.ts'
 import type { DumpSettings } from '../../../spec/service/backup.ts'
 import { listBindMounts } from '../../../spec/service/mounted-paths.ts'
+import { keptVolume } from '../../../spec/service/replicated-volumes.ts'
 import type { Specs } from '../../../spec/service/service-spec.ts'
 import { DEFAULT_PLACEMENT, isJob, type ServiceSpec } from '../../../spec/service/service-spec.ts'
 import { withCapabilityConstraints } from '../../../spec/versions/capabilities.ts'
@@ -21,7 +23,9 @@ const OUTSIDE_KEYS = [
 
 /** The services that a copy of `names` has. */
 export const listCopied = (names: readonly string[], specs: Specs): string[] =>
-  withNeeded(names, specs).filter((name) => specs[name] && !isJob(specs[name]))
+  withNeeded(names, specs).filter(
+    (name) => specs[name] && !isJob(specs[name]) && !keptVolume(specs[name]),
+  )
 
 /** The volume that stands in for a folder. `path` is as the Compose file has it. */
 export const toFolderVolume = (project: string, path: string) =>

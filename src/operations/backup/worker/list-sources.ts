@@ -1,7 +1,9 @@
 // What a backup is to have. Pure.
+
 import { isInProject, splitServiceKey } from '../../../lib/replica-key.ts'
 import { isSystemPath, mayHoldData } from '../../../spec/container/mount-path.ts'
 import { BACKUP_SERVICE, type BackupSettings } from '../../../spec/service/backup.ts'
+import { parseReplicaCopy } from '../../../spec/service/replicated-volumes.ts'
 import type { Specs } from '../../../spec/service/service-spec.ts'
 import type { SetVolume, VolumeSet } from '../../../spec/service/volume-sets.ts'
 import { shortVolumeName } from '../../../views/diagnosis/custody-notes.ts'
@@ -68,13 +70,26 @@ export const listSources = (
   const sets = listSets(isStored)
   const recorded = volumes.filter((each) => each.project === project)
   const gaps = recorded
-    .filter(({ name, service }) => isCopiedVolume(service, { name }))
+    .map((each) => ({
+      ...each,
+      name: parseReplicaCopy(each.name)?.volume ?? each.name,
+      isCopy: parseReplicaCopy(each.name) !== undefined,
+    }))
+    .filter(({ name, service, isCopy }) =>
+      isCopy ? !exclude.includes(name) : isCopiedVolume(service, { name }),
+    )
     .filter(({ name }) => !allSets.some((set) => set.volumes.some((each) => each.name === name)))
-    .map(({ name, service, state, member }) => ({
-      services: [service],
+    .map(({ name, service, state, member, isCopy }) => ({
+      services: [
+        service,
+        ...Object.keys(specs).filter((each) =>
+          specs[each]?.replicated?.some(({ volume }) => volume === name),
+        ),
+      ],
       what: shortVolumeName(name),
-      reason:
-        state === 'lost'
+      reason: isCopy
+        ? 'no running service has it mounted'
+        : state === 'lost'
           ? 'it is lost'
           : `${member ? 'members need' : 'with mode: global, it needs'} x-serfnode.backup with a dump that replaces it, or false`,
     }))

@@ -8,7 +8,11 @@ import { listVolumes } from '../../../views/diagnosis/custody-notes.ts'
 import { withProgress } from '../../volumes/archives/archive-files.ts'
 import { archiveSets, inspectSet } from '../../volumes/archives/export-sets.ts'
 import { type ArchivedSet, listArchivedNames } from '../../volumes/archives/manifest.ts'
-import { type SnapshotSource, takeSnapshot } from '../../volumes/archives/take-snapshot.ts'
+import {
+  listEntries,
+  type SnapshotSource,
+  takeSnapshot,
+} from '../../volumes/archives/take-snapshot.ts'
 import { requireWholeTar } from '../../volumes/archives/tar-reader.ts'
 import { openHostAccess, openVolumeCluster } from '../../volumes/host-access.ts'
 import {
@@ -169,7 +173,7 @@ const inspectSources = async (
           reason: 'it has a driver or driver_opts; list it in exclude, or give a dump',
         })
       if (archived.volumes.length > 0) sets.push(archived)
-      volumes.push(...listArchivedNames({ sets: [archived] }))
+      volumes.push(...listEntries(archived))
     })
   for (const path of sources.paths)
     await onHost(path.host, describePath(path), async ({ access, volumes }) => {

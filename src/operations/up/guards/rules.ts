@@ -48,6 +48,7 @@ export const judgeEngine = applyRules<ObservedEngine>([
 export const judgeCluster = applyRules<ObservedCluster>([
   warnOfOtherVersions,
   checkComposeOnOtherHosts,
+  ({ replication }) => replication?.verdicts ?? [],
   refuseMissingVolumes,
   refuseDuplicateVolumes,
   warnOfChangedVolumes,

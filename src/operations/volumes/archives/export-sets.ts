@@ -22,10 +22,10 @@ import {
   type ArchiveManifest,
   isArchivedLabel,
 } from './manifest.ts'
-import { PROJECT_LABEL } from './plan-restore.ts'
+import { PROJECT_LABEL, VOLUME_LABEL } from './plan-restore.ts'
 import { type ExportRequest, requireOmissions } from './require-omissions.ts'
 import { archivedFolder, joinArchive } from './set-archive.ts'
-import { type Snapshot, type SnapshotSource, takeSnapshot } from './take-snapshot.ts'
+import { listEntries, type Snapshot, type SnapshotSource, takeSnapshot } from './take-snapshot.ts'
 
 /** `services` are keys of one project. It refuses before the caller opens its output. */
 export const exportSets = async (
@@ -128,7 +128,7 @@ const inspectSets = async (
     const { archived, others } = await inspectSet(source.access, set, all.architectures)
     for (const { found, service = '' } of others) omitVolume(found, service)
     if (archived.volumes.length === 0) continue
-    source.volumes.push(...archived.volumes.map(({ name }) => name))
+    source.volumes.push(...listEntries(archived))
     sources.set(set.host, source)
     sets.push(archived)
   }
@@ -148,6 +148,14 @@ export const inspectSet = async (
   const volumes: ArchivedVolume[] = []
   const others: DriverVolume[] = []
   for (const volume of set.volumes) {
+    if (set.replicated) {
+      const labels = {
+        [PROJECT_LABEL]: projectOfKey(volume.service ?? ''),
+        [VOLUME_LABEL]: set.replicated,
+      }
+      volumes.push({ ...volume, labels })
+      continue
+    }
     const found = await inspectVolumeIfExists(docker, volume.name)
     if (!found) throw goneError(volume.name, host)
     const labels = Object.entries(found.Labels).filter(([key]) => isArchivedLabel(key))

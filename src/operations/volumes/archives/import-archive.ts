@@ -15,6 +15,7 @@ import { findOrStartHost } from '../../hosts/host-node.ts'
 import type { Consent } from '../../streams/confirm.ts'
 import { followTransfer } from '../follow-transfer.ts'
 import { openVolumeCluster, type VolumeCluster } from '../host-access.ts'
+import { requireIdleCopies, retireCopies } from '../replicated/retire-copies.ts'
 import { type ListedVolume, listClusterVolumes, matchVolumes } from '../volume-listing.ts'
 import { openArchive, withProgress } from './archive-files.ts'
 import { discardCopies, leaseCopies } from './archive-host.ts'
@@ -66,10 +67,16 @@ export const importFrom = async (
   const targets = manifest
     ? await placeSets(cluster, manifest, options, context)
     : [await placeVolume(cluster, all, options, context)]
+  const names = targets.flatMap(listNames)
+  const copies = requireIdleCopies(cluster.placement, names)
   for (const name of targets.flatMap(({ expected }) => expected.earlier))
     context.err.line(`the set also gets the earlier import ${shortVolumeName(name)}`)
   const consequence = await describeReplacement(cluster, all, targets)
   if (consequence) await consent(consequence)
+  else if (copies.length > 0)
+    await consent(
+      `the copies of ${listVolumes({ volumes: names })} will be replaced; they are kept under other names`,
+    )
 
   const ended = new AbortController()
   try {
@@ -82,6 +89,8 @@ export const importFrom = async (
       if (missing.length > 0) warn(context.err, describeWait(target, missing, prefix))
       else await followTransfer(cluster.local, target.id, context)
     }
+    // Only now: without them or the import, the next `up` would begin with an empty volume.
+    if (copies.length > 0) await retireCopies(cluster, copies, names)
   } finally {
     ended.abort()
   }

@@ -1,5 +1,7 @@
 import { toCopiedName } from '../../../spec/service/copied-paths.ts'
+import { mountedPath, volumeOfMountedPath } from '../../../spec/service/replicated-volumes.ts'
 import { copyName } from '../../../spec/service/volume-copies.ts'
+import type { VolumeSet } from '../../../spec/service/volume-sets.ts'
 import { listVolumes } from '../../../views/diagnosis/custody-notes.ts'
 import type { OperationContext } from '../../context.ts'
 import type { HostAccess } from '../host-access.ts'
@@ -15,6 +17,12 @@ export type Snapshot = {
   read(volume: string, options: { prefix?: string; host?: string }): AsyncGenerator<Buffer>
   discard(): Promise<void>
 }
+
+const toMountEntry = (volume: string): string => `${mountedPath(volume)}/`
+
+/** What a source lists for a set. */
+export const listEntries = ({ volumes, replicated }: VolumeSet): string[] =>
+  volumes.map(({ name }) => (replicated ? toMountEntry(name) : name))
 
 /** `sources` is by the id of the host. */
 export const takeSnapshot = async (
@@ -34,7 +42,10 @@ export const takeSnapshot = async (
     )
   }
   const copies = [...sources].map(([host, { access, volumes }]) => {
-    context.err.line(`making a consistent copy of ${listVolumes({ volumes })} on ${access.name}`)
+    const names = volumes.map((entry) => volumeOfMountedPath(entry) ?? entry)
+    context.err.line(
+      `making a consistent copy of ${listVolumes({ volumes: names })} on ${access.name}`,
+    )
     leaseCopies(access, id, signal)
     const peers = [...sources.keys()].filter((other) => other !== host)
     return access.connect(signal).post('/v1/volumes/snapshot-set', { id, volumes, peers })
@@ -42,7 +53,11 @@ export const takeSnapshot = async (
   await Promise.all(copies).catch((error: unknown) => discard().then(() => Promise.reject(error)))
   return {
     created: new Date().toISOString(),
-    async *read(name, { host, ...subject }) {
+    async *read(volume, { host, ...subject }) {
+      const isMounted = [...sources.values()].some(({ volumes }) =>
+        volumes.includes(toMountEntry(volume)),
+      )
+      const name = isMounted ? toMountEntry(volume) : volume
       const [, source] =
         [...sources].find(
           ([each, { volumes }]) => each === (host ?? each) && volumes.includes(name),

@@ -13,6 +13,7 @@ import type { CustodyContext } from '../custody-context.ts'
 import type { Obstacle } from '../refusals.ts'
 import { toSnapshotRequest } from '../standby.ts'
 import type { SnapshotRequest } from '../volume-driver.ts'
+import { isSharedPath } from './replicated-sets.ts'
 import { findCurrentHost } from './volume-sets.ts'
 
 /** `peers` are the ids of the other hosts that take part. */
@@ -50,14 +51,20 @@ export const findSnapshotObstacle = (
   return silent && `${hostName(state, silent)} does not answer`
 }
 
-const isPause = ({ consistency, hook }: Consistency): boolean => consistency === 'pause' && !hook
+const isPause = ({ consistency, hook, isLive }: Consistency): boolean =>
+  consistency === 'pause' && !hook && !isLive
+
+const LIVE: Consistency = { ...DEFAULT_CONSISTENCY, isLive: true }
 
 /** All pauses of a host are one, because a container may write to the volumes of several sets. */
-const divideByMethod = ({ self, state }: ClusterView, names: readonly string[]): SnapshotPart[] => {
+const divideByMethod = (view: ClusterView, names: readonly string[]): SnapshotPart[] => {
+  const { self, state } = view
   const parts = new Map<string, SnapshotPart>()
   for (const name of names) {
     const volume = state.volumes.get(volumeKey(self, name)) ?? { name }
-    const own = findStandbyPolicy(state, [volume]) ?? DEFAULT_CONSISTENCY
+    const own = isSharedPath(view, name)
+      ? LIVE
+      : (findStandbyPolicy(state, [volume]) ?? DEFAULT_CONSISTENCY)
     const key = isPause(own) ? 'pause' : `${listUsers(state, [volume])}`
     const { volumes = [], method = own } = parts.get(key) ?? {}
     parts.set(key, {

@@ -8,8 +8,10 @@ import { listFolderUsers, locateVolume } from '../../../scheduler/data-locality.
 import { type ClusterState, hostName, volumeKey } from '../../../scheduler/state.ts'
 import type { ClusterView } from '../../../scheduler/view.ts'
 import { mayHoldData } from '../../../spec/container/mount-path.ts'
+import { listNetworkShares } from '../../../spec/container/network-share.ts'
 import { listBinds } from '../../../spec/service/folder-conversion.ts'
 import { memberOfVolume } from '../../../spec/service/members.ts'
+import { copiedVolume, parseReplicaCopy } from '../../../spec/service/replicated-volumes.ts'
 import {
   hostBoundResources,
   isOneOffSpec,
@@ -22,6 +24,7 @@ import type {
   VolumeSets,
 } from '../../../spec/service/volume-sets.ts'
 import { constraintCapability } from '../../../spec/versions/capabilities.ts'
+import { listReplicatedSets } from './replicated-sets.ts'
 
 type OwnedData = DataVolume & { service: string }
 
@@ -31,7 +34,9 @@ type Gap = Omission & Partial<UnsavedData>
 export const listVolumeSets = (view: ClusterView): VolumeSets => {
   const { state } = view
   const groups = new Map<string, { host: string; volumes: OwnedData[] }>()
+  const replicated = listReplicatedSets(view)
   const omitted: Gap[] = [
+    ...replicated.gaps,
     ...listDeployed(state).flatMap(([service, spec]) => listOtherData(state, service, spec)),
     ...listFormerFolders(state),
   ]
@@ -49,7 +54,10 @@ export const listVolumeSets = (view: ClusterView): VolumeSets => {
     if (!findHolder(state, name)) omitted.push(...listNamesakes(state, volume, host))
   }
   return {
-    sets: [...groups.values()].map(({ host, volumes }) => toVolumeSet(state, host, volumes)),
+    sets: [
+      ...[...groups.values()].map(({ host, volumes }) => toVolumeSet(state, host, volumes)),
+      ...replicated.sets,
+    ],
     omitted: omitted.map(({ service, what }) => ({ service, what })),
     unsaved: omitted.flatMap(({ name, ...gap }) => (name ? { ...gap, name } : [])),
     architectures: Object.fromEntries([...state.hosts].map(([id, { arch }]) => [id, arch ?? ''])),
@@ -73,10 +81,11 @@ const listDeployed = ({ services }: ClusterState): [string, ServiceSpec][] =>
 /** Once for each project that uses it, and by name, so that archives keep their order. */
 const listOwnedVolumes = (state: ClusterState): OwnedData[] => {
   const recorded = [...state.volumes.values()].filter(({ host }) => state.hosts.has(host))
-  const declared = listDeployed(state).flatMap(([service, { placement }]) =>
-    placement.volumes.map((name) => ({ name, service })),
+  const declared = listDeployed(state).flatMap(([service, { placement, host }]) =>
+    [...placement.volumes, ...listNetworkShares(host)].map((name) => ({ name, service })),
   )
   const entries = [...recorded, ...declared]
+    .filter(({ name }) => !parseReplicaCopy(name))
     .filter(({ service }) => !state.services.get(service)?.spec.placement.is_global)
     .filter(({ name, service }) => !memberOfVolume(state.services.get(service)?.spec ?? {}, name))
     .map((volume) => [`${projectOfKey(volume.service)} ${volume.name}`, volume] as const)
@@ -137,7 +146,7 @@ const listOtherData = (state: ClusterState, service: string, spec: ServiceSpec):
   if (placement.is_global && hasVolumes)
     gaps.push({ name: service, what: 'its volumes on each host, because it has mode: global' })
   // An export pauses all its services at once, and would take this one offline.
-  if (members?.volumes.length)
+  if (members?.volumes.length && !copiedVolume(spec))
     gaps.push({
       name: service,
       what: 'the volumes of its members; save a dump of its data instead',

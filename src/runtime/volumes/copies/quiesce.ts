@@ -37,6 +37,7 @@ export const quiesce = async (
   const { volumes, method, whileStopped, rendezvous } = request
   const work: Work = (mode) => rendezvous?.whileStill(() => complete(mode)) ?? complete(mode)
   await rendezvous?.beforeStill()
+  if (method.isLive) return { ...(await timed(() => work('live'))), pauseMs: 0 }
   if (method.hook) {
     const takenAt = Date.now()
     await betweenHooks(engine, { ...request, hook: method.hook }, () => work('live'), signal)

@@ -2,7 +2,7 @@
 import { text } from '../../keys/value-parsers.ts'
 import { CONSISTENCY_METHODS } from '../../service/standby.ts'
 import { transform } from '../../yaml/combinators.ts'
-import { oneOf } from '../../yaml/scalars.ts'
+import { boolean, oneOf } from '../../yaml/scalars.ts'
 import { shortOrLong, type ValueParser } from '../../yaml/value-parser.ts'
 import { report } from '../../yaml/yaml-value.ts'
 import type { ComposeStandby, VolumeExtension } from '../policy-model.ts'
@@ -51,6 +51,7 @@ const findContradiction = ({
 }
 
 export const volumeExtension: ValueParser<VolumeExtension> = struct<VolumeExtension>({
+  replicated: boolean,
   standby: shortOrLong<ComposeStandby>(
     transform(period, (every) => ({ every })),
     transform(fields, (standby, at) => {

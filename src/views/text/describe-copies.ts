@@ -1,0 +1,4 @@
+import { COPY_COUNT } from '../../spec/service/replicated-volumes.ts'
+
+export const describeWholeCopies = (whole: number): string =>
+  `${whole} of ${COPY_COUNT} copies whole`
