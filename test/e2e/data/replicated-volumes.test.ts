@@ -124,8 +124,8 @@ for _ in range(30):
   })
 
   test('a reboot of all hosts keeps two copies at work', async () => {
-    await using _ = serveReboots(app.lab, app.boot)
-    await app.serfnode('host', 'reboot', '--all', '--yes', ...REBOOT_FLAGS)
+    const reboots = serveReboots(app.lab, app.boot)
+    await app.serfnode('host', 'reboot', '--yes', ...REBOOT_FLAGS).finally(reboots.close)
     await app.untilWriting()
     await app.assertOnEveryCopy()
   })
@@ -140,7 +140,6 @@ for _ in range(30):
   test('a backup has its files, and a restore brings them back on three copies', async () => {
     await app.serfnode('down', '-p', 'shop', 'writer')
     const s3 = await startS3Server(app.laptop)
-    await app.laptop.write('/srv/shop/.env', s3.envFile)
     await app.writeProject({ web: WEB }, undefined, { 'x-serfnode': { backup: s3.settings } })
     await app.serfnode('up')
     assert.doesNotMatch(await app.serfnode('backup', 'now'), /lacks|partial/)
