@@ -41,7 +41,7 @@ describe('a replicated volume through the life of a cluster', { skip: noLab() },
     await app.untilWriting([h1])
     assert.equal(await volumesOn(h1), 'shop_files')
     assert.doesNotMatch(await h1.docker('ps', '--format', '{{.Names}}'), /-copy-|-mount-/)
-    await inWeb(`cd /files; mkdir -p 'odd name/é'; ln -s seed link; ln seed twin; mkfifo pipe
+    await inWeb(`cd /files; mkdir -p 'odd name/é'; ln -s seed link; cp seed own; ln own twin; mkfifo pipe
       truncate -s 500M sparse; chmod 640 sparse; touch -d 2020-01-02 sparse`)
     await app.serfnode('down', 'writer')
   })
@@ -59,7 +59,7 @@ describe('a replicated volume through the life of a cluster', { skip: noLab() },
     await app.assertOnEveryCopy()
     assert.equal((await findWeb()).length, 2)
     const listing =
-      "cd /store/brick/data; stat -c '%n %F %U %a %s' link pipe sparse; stat -c %y sparse; ls odd*; test seed -ef twin; du -m sparse"
+      "cd /store/brick/data; stat -c '%n %F %U %a %s' link pipe sparse; stat -c %y sparse; ls odd*; test own -ef twin; du -m sparse"
     const listings = await Promise.all(
       app.servers.map(async (host) =>
         host.docker('exec', await app.containerOn(host, 'files-copy'), 'sh', '-ec', listing),
