@@ -25,20 +25,22 @@ x-app: &app
     PGPASSWORD: ${APP_DB_PASSWORD:?}
 
 services:
-  # Serves the pages, and passes the rest to web and uploads.
+  # Serves the pages and the pictures, and passes the rest to web.
   nginx:
     image: nginx:1.28
     scale: 2
     volumes:
       - ./nginx.conf:/etc/nginx/conf.d/default.conf:ro
       - ./static:/srv/static:ro
-    depends_on: [web, uploads]
+      - uploads:/uploads:ro
+    depends_on: [web]
     x-serfnode:
       ingress: { url: "${DOMAIN:?}", port: 80 }
 
   web:
     <<: *app
     scale: 2
+    volumes: [uploads:/uploads]
     depends_on:
       migrate: { condition: service_completed_successfully }
     healthcheck:
@@ -60,17 +62,7 @@ services:
     depends_on:
       db: { condition: service_healthy }
 
-  # A volume is on one host. This service keeps the files, so that web can run on any.
-  uploads:
-    image: nginx:1.28
-    command: sh -c "chown nginx /uploads && exec nginx -g 'daemon off;'"
-    volumes:
-      - ./uploads.conf:/etc/nginx/conf.d/default.conf:ro
-      - uploads:/uploads
-
 volumes:
+  # The pictures have a copy on each of three servers.
   uploads:
-    x-serfnode:
-      standby:
-        every: 1m
-        failover: { after: 30s, max_loss: 10m }
+    x-serfnode: { replicated: true }

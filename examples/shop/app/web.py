@@ -1,4 +1,4 @@
-"""The shop's API. It keeps nothing itself: orders go to db, and pictures to uploads."""
+"""The shop's API. Orders go to db, and pictures to the volume at /uploads."""
 
 import json
 import signal
@@ -6,7 +6,6 @@ import sys
 import uuid
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import parse_qs
-from urllib.request import Request, urlopen
 
 from database import query
 from pg8000.native import Error
@@ -33,7 +32,8 @@ def add_order(body):
 
 def add_picture(body):
     path = f"/uploads/{uuid.uuid4().hex}.png"
-    urlopen(Request(f"http://uploads{path}", body, method="PUT"), timeout=5).close()
+    with open(path, "wb") as file:
+        file.write(body)
     return 201, {"path": path}
 
 

@@ -7,11 +7,10 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { ROOT } from '../../support/docs.ts'
-import { eventually, untilMatch } from '../../support/eventually.ts'
+import { untilMatch } from '../../support/eventually.ts'
 import { PACKAGE_FILE } from '../../support/lab/laptop.ts'
 import { noLab } from '../../support/lab/requirements.ts'
 import {
-  FAILOVER_PATIENCE_MS,
   openRentedServers,
   type RentedServers,
 } from '../../support/shop/rented-servers.ts'
@@ -66,10 +65,6 @@ describe('a reader with a laptop and three servers', { skip: noLab() }, () => {
     assert.match(await run('curl -s --connect-timeout 5 https://shop.example.com'), /<h1>Shop/)
     await tutorial.repeat('/api/orders')
     await untilMatch(() => run('serfnode ps'), /shop\/db has 2 of 3 members ready/)
-    await eventually(
-      async () => assert.doesNotMatch(await run('serfnode ps'), /takes over by itself/),
-      { every: 2_000, within: FAILOVER_PATIENCE_MS },
-    )
     await tutorial.follow('host rm h1')
     assert.doesNotMatch(await run('serfnode host ls'), /^h1 /m)
   })

@@ -10,7 +10,7 @@ import { ROOT } from '../../../scripts/setup/paths.ts'
 import { VERSION } from '../../../src/lib/version.ts'
 import { STAGED_IMAGE } from '../../../src/operations/upgrade/read-installation.ts'
 import { snippet } from '../../support/docs.ts'
-import { eventually, untilEqual, untilMatch } from '../../support/eventually.ts'
+import { untilEqual, untilMatch } from '../../support/eventually.ts'
 import { IMAGE } from '../../support/images.ts'
 import { PACKAGE_FILE } from '../../support/lab/laptop.ts'
 import { noLab } from '../../support/lab/requirements.ts'
@@ -20,14 +20,13 @@ import { reportCosts } from '../../support/shop/cost-report.ts'
 import { type Customer, startOrdering } from '../../support/shop/orders.ts'
 import {
   DOMAIN,
-  FAILOVER_PATIENCE_MS,
   openRentedServers,
   type RentedServers,
 } from '../../support/shop/rented-servers.ts'
 
 const [[PREVIOUS, PREVIOUS_COMMIT] = ['', '']] = RELEASE_COMMITS
 const PREVIOUS_IMAGE = 'sntest-shop-previous'
-/** A file of the shop from before there were recipes, when it had one PostgreSQL and a job for dumps. */
+/** A file of the shop from before there were recipes, when it had one PostgreSQL, a job for dumps and a service for uploads. */
 const readOldFile = (name: string): string =>
   `${execFileSync('git', ['show', `${RELEASES.routes}:examples/shop/${name}`], { cwd: ROOT })}`
 const CURL = `curl -fsS --connect-timeout 5 https://${DOMAIN}`
@@ -50,13 +49,11 @@ describe('the shop on three servers with a firewall, two interfaces and the newe
     await rented.makePrimary(name)
     await rented.untilProtected()
     assert.deepEqual((await customer.endStep(`switch of the primary to ${name}`)).lost, [])
+    const newest = JSON.parse(await shell(`${CURL}/api/pictures -d pixels`)).path
     await rented.lab.kill(name)
 
     await untilMatch(rented.alerts, new RegExp(`${name} is (lost|unreachable)`))
-    await eventually(async () => assert.equal(await shell(`${CURL}${picture}`), 'pixels'), {
-      every: 1_000,
-      within: FAILOVER_PATIENCE_MS,
-    })
+    for (const each of [picture, newest]) await untilEqual(() => shell(`${CURL}${each}`), 'pixels')
     assert.deepEqual((await customer.endStep(`loss of ${name}, with the primary`)).lost, [])
     assert.notEqual(await rented.findPrimary(), name)
   }
@@ -80,9 +77,9 @@ describe('the shop on three servers with a firewall, two interfaces and the newe
 
   test(`is deployed from a laptop with version ${PREVIOUS}, and takes orders and pictures`, async () => {
     await shell(
-      'cp compose.yaml replicated.yaml; cp .env.example .env; echo DB_PASSWORD=tea4two >>.env',
+      'cp -a . ../today; cp .env.example .env; echo DB_PASSWORD=tea4two >>.env',
     )
-    for (const name of ['compose.yaml', 'backup.sh'])
+    for (const name of ['compose.yaml', 'backup.sh', 'nginx.conf', 'uploads.conf', 'app/web.py'])
       await rented.laptop.host.write(`/srv/shop/${name}`, readOldFile(name))
     await rented.editSettings()
     const logins = rented.servers.map((server) => `root@${publicAddress(server)}`)
@@ -115,9 +112,10 @@ describe('the shop on three servers with a firewall, two interfaces and the newe
     await assertUnnoticed(`upgrade from ${PREVIOUS}`)
   })
 
-  test('its database goes into the PostgreSQL recipe as the guide says, with every order', async () => {
+  test('its database goes into the PostgreSQL recipe as the guide says, and its pictures get three copies', async () => {
     await shell(`serfnode down backup
-      cp replicated.yaml compose.yaml; serfnode init --recipe postgres
+      serfnode exec -T uploads chown -R nobody /uploads
+      cp -a ../today/. .; serfnode init --recipe postgres
       serfnode compose build
       serfnode up etcd`)
     await assertUnnoticed('preparation of the recipe')
@@ -125,7 +123,9 @@ describe('the shop on three servers with a firewall, two interfaces and the newe
       serfnode exec -T db pg_dump -U postgres --format=custom postgres >shop.dump
       serfnode down db
       serfnode up db --allow-new-volumes`)
-    await shell(`${snippet('data/replicated-databases.md', 'Restore a dump', 'sh')}\nserfnode up`)
+    await shell(`${snippet('data/replicated-databases.md', 'Restore a dump', 'sh')}\nserfnode up --remove-orphans`)
+    assert.equal(await shell(`${CURL}${picture}`), 'pixels')
+    assert.match(await shell('serfnode volume ls'), /3 of 3 copies whole/)
     assert.deepEqual((await customer.endStep('change to the recipe')).lost, [])
   })
 

@@ -20,8 +20,8 @@ export const DOMAIN = 'shop.example.com'
 /** The root of the authority's certificates, on the laptop. */
 export const TRUSTED_ROOT = '/srv/root.pem'
 
-/** The pictures are copied every minute, and their copy takes over after half a minute. */
-export const FAILOVER_PATIENCE_MS = PATIENCE_MS + 90_000
+/** The shop of an earlier release copies its pictures every minute. */
+const FAILOVER_PATIENCE_MS = PATIENCE_MS + 90_000
 
 const SERVERS = ['h1', 'h2', 'h3']
 

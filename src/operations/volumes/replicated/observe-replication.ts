@@ -1,5 +1,6 @@
 // Gives the request of an `up` the services of its replicated volumes.
 
+import { findOrphans } from '../../up/orphans.ts'
 import { uniq } from 'es-toolkit'
 import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
 import { listVolumeKeys } from '../../../spec/compose/standby.ts'
@@ -30,6 +31,7 @@ export const observeReplication = async (
   ])
   const plan = planReplication({
     ...request,
+    selected: [...selected, ...(options.removeOrphans ? findOrphans(request.project, preview?.deployed?.services ?? []) : [])],
     mayChange: options.oneOff === undefined && options.recreate !== false && !compose,
     cluster: connection.cluster,
     deployed,

@@ -22,6 +22,7 @@ import type { Access } from './keeper-services.ts'
 
 export type ReplicationFacts = {
   project: LoadedProject
+  /** The services that the command deploys, or removes as orphans. */
   selected: readonly string[]
   /** False for a command that leaves deployed services as they are, such as `run`. */
   mayChange: boolean
@@ -90,7 +91,7 @@ const planVolume = (key: string, facts: ReplicationFacts): Outcome => {
   const mayChange = facts.mayChange && isSelected && bystander === undefined
   const postponed = (what: string): UpVerdict | undefined =>
     facts.mayChange && isSelected
-      ? warning(`${volume} ${what} only in an up that also deploys ${bystander}`)
+      ? warning(`${volume} ${what} only in an up that also deploys or removes ${bystander}`)
       : undefined
   const toChange = (keepers: readonly string[]) => ({
     key,
