@@ -5,8 +5,8 @@ import { parseArgs } from 'node:util'
 import { describeError } from '../src/lib/errors.ts'
 import { LOCAL_ARCH } from '../src/operations/base-image/node-runtime.ts'
 import { BASE } from '../test/support/images.ts'
-import { SOAKED_RECIPES } from '../test/support/soak/database/recipes.ts'
 import { soakDatabase } from '../test/support/soak/database/soak-database.ts'
+import { SOAKED } from '../test/support/soak/database/subjects.ts'
 import { ensureEngine, stopEngineIfOurs } from './setup/engine.ts'
 import { ensureImage } from './setup/image.ts'
 import { CACHE } from './setup/paths.ts'
@@ -25,11 +25,11 @@ const readOptions = () => {
     },
   })
   const name = positionals.join(' ')
-  const recipe = SOAKED_RECIPES[name]
-  if (!recipe) throw new TypeError(`name one recipe: ${Object.keys(SOAKED_RECIPES).join(', ')}`)
+  const open = SOAKED[name]
+  if (!open) throw new TypeError(`name one of: ${Object.keys(SOAKED).join(', ')}`)
   const seed = readNumber('seed', values.seed, 0)
   const minutes = readNumber('minutes', values.minutes, 1)
-  return { recipe, seed, minutes, folder: join(CACHE, 'soak', `${name}-${seed}`) }
+  return { open, seed, minutes, folder: join(CACHE, 'soak', `${name}-${seed}`) }
 }
 
 const main = async (): Promise<number> => {

@@ -10,10 +10,7 @@ import { ROOT } from '../../support/docs.ts'
 import { untilMatch } from '../../support/eventually.ts'
 import { PACKAGE_FILE } from '../../support/lab/laptop.ts'
 import { noLab } from '../../support/lab/requirements.ts'
-import {
-  openRentedServers,
-  type RentedServers,
-} from '../../support/shop/rented-servers.ts'
+import { openRentedServers, type RentedServers } from '../../support/shop/rented-servers.ts'
 import { openTutorial } from '../../support/tutorial.ts'
 
 describe('a reader with a laptop and three servers', { skip: noLab() }, () => {

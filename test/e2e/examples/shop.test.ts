@@ -18,11 +18,7 @@ import { publicAddress } from '../../support/lab/server-networks.ts'
 import { buildRelease, RELEASE_COMMITS, RELEASES, type Release } from '../../support/released.ts'
 import { reportCosts } from '../../support/shop/cost-report.ts'
 import { type Customer, startOrdering } from '../../support/shop/orders.ts'
-import {
-  DOMAIN,
-  openRentedServers,
-  type RentedServers,
-} from '../../support/shop/rented-servers.ts'
+import { DOMAIN, openRentedServers, type RentedServers } from '../../support/shop/rented-servers.ts'
 
 const [[PREVIOUS, PREVIOUS_COMMIT] = ['', '']] = RELEASE_COMMITS
 const PREVIOUS_IMAGE = 'sntest-shop-previous'
@@ -76,9 +72,7 @@ describe('the shop on three servers with a firewall, two interfaces and the newe
   })
 
   test(`is deployed from a laptop with version ${PREVIOUS}, and takes orders and pictures`, async () => {
-    await shell(
-      'cp -a . ../today; cp .env.example .env; echo DB_PASSWORD=tea4two >>.env',
-    )
+    await shell('cp -a . ../today; cp .env.example .env; echo DB_PASSWORD=tea4two >>.env')
     for (const name of ['compose.yaml', 'backup.sh', 'nginx.conf', 'uploads.conf', 'app/web.py'])
       await rented.laptop.host.write(`/srv/shop/${name}`, readOldFile(name))
     await rented.editSettings()
@@ -123,7 +117,9 @@ describe('the shop on three servers with a firewall, two interfaces and the newe
       serfnode exec -T db pg_dump -U postgres --format=custom postgres >shop.dump
       serfnode down db
       serfnode up db --allow-new-volumes`)
-    await shell(`${snippet('data/replicated-databases.md', 'Restore a dump', 'sh')}\nserfnode up --remove-orphans`)
+    await shell(
+      `${snippet('data/replicated-databases.md', 'Restore a dump', 'sh')}\nserfnode up --remove-orphans`,
+    )
     assert.equal(await shell(`${CURL}${picture}`), 'pixels')
     assert.match(await shell('serfnode volume ls'), /3 of 3 copies whole/)
     assert.deepEqual((await customer.endStep('change to the recipe')).lost, [])

@@ -10,10 +10,14 @@ export type AcknowledgedWrite = { id: string; host: string; sent: number; at: nu
 export const RECORDS = '/srv/records'
 
 /** Reads the hosts' disks, so it includes those that are off. Sorted by time. */
-export const readWrites = (lab: Lab, hosts: readonly string[]): AcknowledgedWrite[] =>
+export const readWrites = (
+  lab: Lab,
+  hosts: readonly string[],
+  file = 'writes',
+): AcknowledgedWrite[] =>
   hosts
     .flatMap((host) => {
-      const text = readFileSync(join(labNames(lab.id).folder, host, RECORDS, 'writes'), 'utf8')
+      const text = readFileSync(join(labNames(lab.id).folder, host, RECORDS, file), 'utf8')
       return [...text.matchAll(/^(\S+) (\d+) (\d+)\n/gm)].map(([, id = '', sent, at]) => ({
         id,
         host,

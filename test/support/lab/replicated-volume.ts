@@ -24,6 +24,17 @@ export const WRITER = {
   deploy: { mode: 'global' },
 }
 
+/** A single Redis that flushes each write, and a client on each server. */
+export const REDIS = {
+  redis: {
+    ...APP,
+    command: 'redis-server --dir /files --appendonly yes --appendfsync always --protected-mode no',
+    restart: 'always',
+    volumes: ['queue:/files'],
+  },
+  caller: { ...WRITER, command: ['files', 'call'], volumes: [`${RECORDS}:/records`] },
+}
+
 const ENV = { HOME: '/srv/home/root', TMPDIR: '/srv', COMPOSE_FILE: '/srv/shop/compose.yaml' }
 const SERVERS = ['h1', 'h2', 'h3']
 const COMMAND_MS = 420_000
@@ -44,7 +55,8 @@ export const openReplicatedVolume = async (images: string[] = []) => {
   for (const server of servers) {
     await server.docker('tag', VOLUME_APP, 'debian:trixie-slim')
     await server.write(`${RECORDS}/host`, server.name)
-    await server.exec(['install', '-m', '666', '/dev/null', `${RECORDS}/writes`])
+    for (const file of ['writes', 'keys'])
+      await server.exec(['install', '-m', '666', '/dev/null', `${RECORDS}/${file}`])
   }
 
   const trySerfnode = async (...argv: string[]) => {
@@ -75,11 +87,14 @@ export const openReplicatedVolume = async (images: string[] = []) => {
       ...filters,
     )
 
-  const untilWriting = async (hosts: readonly LabHost[] = servers): Promise<void> => {
+  const untilWriting = async (
+    hosts: readonly LabHost[] = servers,
+    file = 'writes',
+  ): Promise<void> => {
     const since = Date.now()
     const probe = () => {
       const silent = hosts.filter(
-        ({ name }) => !readWrites(lab, [name]).some(({ sent }) => sent > since),
+        ({ name }) => !readWrites(lab, [name], file).some(({ sent }) => sent > since),
       )
       assert.deepEqual(
         silent.map(({ name }) => name),
@@ -101,12 +116,12 @@ export const openReplicatedVolume = async (images: string[] = []) => {
     }
   }
 
-  const assertFilesIn = async (
+  const findMissing = async (
     server: LabHost,
     service: string,
     folder: string,
     ids: readonly string[],
-  ) => {
+  ): Promise<string[]> => {
     assert.notEqual(ids.length, 0)
     const line = [
       'docker',
@@ -117,13 +132,14 @@ export const openReplicatedVolume = async (images: string[] = []) => {
       'check',
       folder,
     ]
-    const lost = await server.exec(line, { input: ids.join('\n'), timeoutMs: 300_000 })
-    assert.equal(
-      lost.trim(),
-      '',
-      `of ${ids.length} acknowledged files, ${service} on ${server.name} lacks these`,
+    return (
+      (await server.exec(line, { input: ids.join('\n'), timeoutMs: 300_000 })).match(/\S+/g) ?? []
     )
   }
+
+  const assertFilesIn: (...args: Parameters<typeof findMissing>) => Promise<void> = async (
+    ...args
+  ) => assert.deepEqual(await findMissing(...args), [], `${args[1]} on ${args[0].name} lacks files`)
 
   const boot = async (server: LabHost): Promise<void> => {
     await lab.boot(server.name)
@@ -138,6 +154,32 @@ export const openReplicatedVolume = async (images: string[] = []) => {
     trySerfnode,
     serfnode,
     writes,
+    keys: () => readWrites(lab, SERVERS, 'keys'),
+    findMissing,
+    /** The one of these servers on which Redis runs. */
+    findRedis: (hosts: readonly LabHost[] = servers): Promise<LabHost> =>
+      eventually(async () => {
+        const names = await Promise.all(hosts.map((host) => containerOn(host, 'redis')))
+        const [host, other] = hosts.filter((_, at) => names[at])
+        return host && !other ? host : assert.fail(`Redis runs as ${names}`)
+      }),
+    /** The acknowledged keys that Redis lacks. */
+    findMissingKeys: async (server: LabHost): Promise<string[]> => {
+      const ids = readWrites(lab, SERVERS, 'keys').map(({ id }) => id)
+      assert.notEqual(ids.length, 0)
+      const line = [
+        'exec',
+        await containerOn(server, 'caller'),
+        'redis-cli',
+        '-e',
+        '-h',
+        'redis',
+        'keys',
+        '*',
+      ]
+      const stored = new Set((await server.docker(...line)).split('\n'))
+      return ids.filter((id) => !stored.has(id))
+    },
     containerOn,
     untilWriting,
     untilWhole,

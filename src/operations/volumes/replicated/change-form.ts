@@ -15,7 +15,11 @@ import {
   requirePlainVolume,
   runAmongVolumes,
 } from '../../../runtime/volumes/copies/copy-volumes.ts'
-import { copiesVolume } from '../../../spec/service/replicated-volumes.ts'
+import {
+  copiesVolume,
+  mountedPath,
+  mountService,
+} from '../../../spec/service/replicated-volumes.ts'
 import type { ServiceSpec, Specs } from '../../../spec/service/service-spec.ts'
 import { removeServices, type ServiceDeps } from '../../down/remove-services.ts'
 import { readPreview } from '../../project/read-preview.ts'
@@ -23,6 +27,7 @@ import { PROJECT_LABEL, VOLUME_LABEL } from '../archives/plan-restore.ts'
 import { forgetVolumes } from '../forget-volumes.ts'
 import { type HostAccess, openHostAccess, type VolumeCluster } from '../host-access.ts'
 import type { FormChange } from './plan-replication.ts'
+import { refuseLocalDatabase } from './refuse-local-database.ts'
 import { prepareRelease } from './release-copy.ts'
 
 type Adoption = FormChange & { type: 'adopt' }
@@ -43,6 +48,7 @@ export const changeForms = async (
   for (const change of changes) {
     if (change.type === 'adopt')
       finishers.push(await prepareAdoption(project, change, specs, cluster, deps))
+    if (change.type === 'remount') await checkRemount(project, change, specs, cluster, deps)
     if (change.type === 'release')
       finishers.push(await prepareRelease(project, change, specs, cluster, deps))
   }
@@ -54,6 +60,27 @@ export const changeForms = async (
     'no data is lost; to start the services again, repeat the command',
   )
   for (const finish of finishers) await finish()
+}
+
+const isShared = (volume: string, specs: Specs): boolean =>
+  Object.values(specs).some(({ replicated }) =>
+    replicated?.some((each) => each.volume === volume && each.is_shared),
+  )
+
+const checkRemount = async (
+  project: string,
+  { key, volume }: FormChange,
+  specs: Specs,
+  cluster: VolumeCluster,
+  { context }: ServiceDeps,
+): Promise<void> => {
+  const { host } =
+    cluster.placement.replicas.find(
+      (each) => each.project === project && each.service === mountService(key) && each.ready,
+    ) ?? {}
+  if (host === undefined || !isShared(volume, specs)) return
+  const entry = `${mountedPath(volume)}/`
+  await refuseLocalDatabase(await openHostAccess(cluster, host), { volume, entry }, context.signal)
 }
 
 const prepareAdoption = async (
@@ -88,6 +115,8 @@ const prepareAdoption = async (
   const plain =
     (await inspectVolumeIfExists(docker, volume)) && (await requirePlainVolume(access, volume))
   if (plain) await assertRenamable(access, [plain])
+  if (plain && isShared(volume, specs))
+    await refuseLocalDatabase(access, { volume, entry: volume }, context.signal)
   const foreign = (await listVolumeUsers(docker, [volume])).find(
     ({ Labels }) => !Labels[LABEL.replica],
   )

@@ -1,6 +1,5 @@
 // Gives the request of an `up` the services of its replicated volumes.
 
-import { findOrphans } from '../../up/orphans.ts'
 import { uniq } from 'es-toolkit'
 import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
 import { listVolumeKeys } from '../../../spec/compose/standby.ts'
@@ -9,6 +8,7 @@ import { readDeployedSpecs } from '../../backup/deployed-specs.ts'
 import type { ClusterConnection } from '../../images/cluster-images.ts'
 import { readPreview } from '../../project/read-preview.ts'
 import { narrowProject } from '../../up/guards/selection.ts'
+import { findOrphans } from '../../up/orphans.ts'
 import type { UpRequest } from '../../up/request.ts'
 import { withKeepers } from './keeper-services.ts'
 import { planReplication, type ReplicationPlan } from './plan-replication.ts'
@@ -31,7 +31,12 @@ export const observeReplication = async (
   ])
   const plan = planReplication({
     ...request,
-    selected: [...selected, ...(options.removeOrphans ? findOrphans(request.project, preview?.deployed?.services ?? []) : [])],
+    selected: [
+      ...selected,
+      ...(options.removeOrphans
+        ? findOrphans(request.project, preview?.deployed?.services ?? [])
+        : []),
+    ],
     mayChange: options.oneOff === undefined && options.recreate !== false && !compose,
     cluster: connection.cluster,
     deployed,

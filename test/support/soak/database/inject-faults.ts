@@ -5,20 +5,17 @@ import { eventually } from '../../eventually.ts'
 import { type LinkCut, partitionCuts } from '../../lab/faults.ts'
 import { listDescendants, sendSignal, suspendHost } from '../../lab/freeze.ts'
 import type { LabHost } from '../../lab/host.ts'
-import type { ReplicatedDatabase } from '../../lab/replicated-database.ts'
 import { cutPowerOfDisk, fillVolumeDisk, freeVolumeDisk } from '../../lab/volume-disk.ts'
-import type { SoakedRecipe } from './recipes.ts'
 import type { ScheduledFault } from './schedule.ts'
+import type { Soaked } from './subjects.ts'
 
-export type FaultStage = { app: ReplicatedDatabase; recipe: SoakedRecipe; note(text: string): void }
+export type FaultStage = { app: Soaked; note(text: string): void }
 
 type Undo = () => unknown
 /** Resolves to nothing if the fault has no effect, such as a crash on a host that is off. */
 type BeginFault = (hosts: LabHost[]) => Promise<Undo | undefined>
 
-export const BALLAST = 'create table ballast (id serial primary key, bulk text);'
-
-const createFaults = ({ app, recipe }: FaultStage): Record<ScheduledFault['kind'], BeginFault> => {
+const createFaults = ({ app }: FaultStage): Record<ScheduledFault['kind'], BeginFault> => {
   const { lab } = app
   const queues = new Map<LabHost, Promise<unknown>>()
   const inTurn = <T>(host: LabHost, work: () => Promise<T>): Promise<T> => {
@@ -47,13 +44,6 @@ const createFaults = ({ app, recipe }: FaultStage): Record<ScheduledFault['kind'
   }
   const namesOf = (hosts: LabHost[]) => hosts.map(({ name }) => name)
 
-  /** A database has room in its files, and would not notice a full disk under the clients' small rows. */
-  const addBallast = async (): Promise<void> => {
-    const insert = `insert into ballast (bulk) select repeat('x', 1000) from ${recipe.series};\n`
-    // It may fail or hang, as any client's work does during a fault.
-    await Promise.allSettled(app.servers.map((server) => app.sql(insert.repeat(5), server)))
-  }
-
   return {
     power: onEach(async ({ name }) => {
       await cutPowerOfDisk(lab, name)
@@ -77,14 +67,14 @@ const createFaults = ({ app, recipe }: FaultStage): Record<ScheduledFault['kind'
       for (const pid of await listDescendants(await host.pid())) {
         // A process may exit at any time.
         const name = await readFile(`/proc/${pid}/comm`, 'utf8').catch(() => '')
-        if (name.trim() === recipe.program) pids.push(pid)
+        if (app.program.test(name.trim())) pids.push(pid)
       }
       for (const pid of pids) sendSignal(pid, 'SIGKILL')
       return pids.length > 0 ? () => {} : undefined
     }),
     'full-disk': onEach(async (host) => {
       await fillVolumeDisk(host)
-      void addBallast()
+      void app.addBallast?.()
       return async () => (await host.isOn()) && freeVolumeDisk(host)
     }),
   }

@@ -1,4 +1,4 @@
-// A recipe on three hosts goes through rounds of overlapping faults. After each round it must become
+// A recipe or a replicated volume on three hosts goes through rounds of overlapping faults. After each round it must become
 // whole unaided, and every member must have every acknowledged row. See docs/internals/soak-test.md.
 import assert from 'node:assert/strict'
 import { appendFileSync } from 'node:fs'
@@ -7,15 +7,14 @@ import { join } from 'node:path'
 import { describeError } from '../../../../src/lib/errors.ts'
 import { eventually } from '../../eventually.ts'
 import { discardFailureLogs } from '../../failure-logs.ts'
-import { openReplicatedDatabase } from '../../lab/replicated-database.ts'
-import { addVolumeDisk, cutPowerOfDisk } from '../../lab/volume-disk.ts'
+import { cutPowerOfDisk } from '../../lab/volume-disk.ts'
 import { formatTime } from '../invariants/violation.ts'
-import { BALLAST, type FaultStage, injectFaults } from './inject-faults.ts'
-import type { SoakedRecipe } from './recipes.ts'
+import { type FaultStage, injectFaults } from './inject-faults.ts'
 import { type ScheduledFault, scheduleRounds } from './schedule.ts'
+import type { Soaked } from './subjects.ts'
 
 export type DatabaseSoakOptions = {
-  recipe: SoakedRecipe
+  open(): Promise<Soaked>
   seed: number
   /** No round begins after this time. */
   minutes: number
@@ -70,16 +69,14 @@ const recover = async (stage: DatabaseStage): Promise<void> => {
 }
 
 const checkRows = async (stage: DatabaseStage): Promise<void> => {
-  const { app, recipe, report, note } = stage
+  const { app, report, note } = stage
   const expected = app.writes().map(({ id }) => id)
   report.acknowledged = expected.length
   for (const server of app.servers) {
     const known = new Set(report.lost)
     const deadline = Date.now() + LAG_MS
     const findMissing = async () => {
-      const listing = await recipe.sqlInMember(app, server, 'select id from entries')
-      const rows = new Set(listing.split('\n'))
-      const missing = expected.filter((id) => !rows.has(id) && !known.has(id))
+      const missing = (await app.findMissing(server, expected)).filter((id) => !known.has(id))
       if (Date.now() < deadline) assert.equal(missing.length, 0)
       return missing
     }
@@ -93,9 +90,8 @@ const checkRows = async (stage: DatabaseStage): Promise<void> => {
 }
 
 const runRound = async (stage: DatabaseStage, faults: ScheduledFault[]): Promise<void> => {
-  const { app, recipe, report, note } = stage
-  await eventually(() => app.sql(`drop table if exists ballast; ${BALLAST}`), { every: 1_000 })
-  const primary = await recipe.findPrimary(app)
+  const { app, report, note } = stage
+  const primary = await app.beginRound()
   report.rounds += 1
   note(`round ${report.rounds}: the primary is on ${primary.name}`)
   for (const { kind } of await injectFaults(stage, faults, [primary, ...app.except(primary)]))
@@ -105,7 +101,7 @@ const runRound = async (stage: DatabaseStage, faults: ScheduledFault[]): Promise
 }
 
 export const soakDatabase = async (options: DatabaseSoakOptions): Promise<DatabaseSoakReport> => {
-  const { recipe, folder, signal } = options
+  const { open, folder, signal } = options
   await rm(folder, { recursive: true, force: true })
   await mkdir(folder, { recursive: true })
   const note = (text: string): void => {
@@ -122,13 +118,11 @@ export const soakDatabase = async (options: DatabaseSoakOptions): Promise<Databa
     recoverySeconds: [],
   }
   const saveReport = () => writeFile(join(folder, 'report.json'), JSON.stringify(report))
-  const app = await openReplicatedDatabase(recipe.adapter)
+  const app = await open()
   discardFailureLogs()
-  const stage = { app, recipe, note, folder, report }
+  const stage = { app, note, folder, report }
   try {
     note(`lab ${app.lab.id}`)
-    await Promise.all(app.servers.map(({ name }) => addVolumeDisk(app.lab, name)))
-    await Promise.all(app.servers.map(app.boot))
     await app.start()
     const deadline = Date.now() + options.minutes * 60_000
     for (const faults of scheduleRounds(options.seed)) {
