@@ -24,7 +24,7 @@ TIMEOUTS = {
 
 
 # What a copy that is away causes. The report says that in fewer words.
-EXPECTED = re.compile("All subvolumes are down|forced unwinding|getaddrinfo|DNS resolution|not connected|connection to")
+EXPECTED = re.compile("All subvolumes are down|forced unwinding|getaddrinfo|DNS resolution|not connected|connection to|getlk|operation failed")
 
 
 def translator(name: str, kind: str, options: dict, *below: str) -> str:

@@ -87,7 +87,7 @@ const findOutage = (
   const [kind, phrase] = looping
     ? (['crash-loop', 'is in a crash loop'] as const)
     : isDown
-      ? (['service-down', 'is down'] as const)
+      ? (['service-down', service.copies_of ? `has ${describeWholeCopies(working)}` : 'is down'] as const)
       : (['service-degraded', `has ${describeReady(service, working, replicas.length)}`] as const)
   const { detail, steps } = looping ?? failing[0] ?? {}
   const hasLog = failing.some((each) => each.hasLog)
@@ -102,6 +102,7 @@ const findOutage = (
         lacksPrimary && 'no replica passes its check of the primary',
         working > 0 &&
           working < needed &&
+          !service.copies_of &&
           `it has ${describeReady(service, working, replicas.length)}`,
         detail ?? service.trouble?.reason,
       ]

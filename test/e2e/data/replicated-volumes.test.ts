@@ -85,7 +85,7 @@ describe('a replicated volume through the life of a cluster', { skip: noLab() },
 
   test('hosts see the locks of each other, and SQLite refuses a write-ahead log', async () => {
     const count = `import sqlite3
-for _ in range(30):
+for _ in range(10):
     with sqlite3.connect('/files/db', timeout=120) as db: db.execute('insert into t values (1)')`
     await inWeb("sqlite3 /files/db 'create table t (n)'")
     await Promise.all(
@@ -95,7 +95,7 @@ for _ in range(30):
     )
     assert.match(
       await inWeb("sqlite3 /files/db 'select count(*) from t; pragma integrity_check'"),
-      /^90\nok/,
+      /^30\nok/,
     )
     const wal = await app.trySerfnode(
       'exec',

@@ -190,6 +190,24 @@ services:
     },
     rules: 'members.md',
   },
+  replicated: {
+    purpose: 'keep a volume on three hosts, for replicas on any',
+    meaning:
+      'Keeps three copies of the volume, so that a dead host costs it no file and its services can run on any host. With fewer than three hosts, it is a plain volume. It is for uploads and small stores.',
+    default: '`false`',
+    example: `
+services:
+  web:
+    image: shop-app
+    scale: 2
+    volumes: ["uploads:/app/uploads"]
+volumes:
+  uploads:
+    x-serfnode:
+      replicated: true`,
+    guide: ['Replicate a volume', 'data/replicated-volumes.md'],
+    rules: 'replicated-volumes.md',
+  },
   standby: {
     purpose: 'keep a copy of a volume on another host',
     meaning:

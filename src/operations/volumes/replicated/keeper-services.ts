@@ -61,13 +61,15 @@ const toKeepers = (
     pull_policy: 'build',
     environment: { COPIES: members.join(' ') },
     init: true,
+    // The health check reads its report there, which must not outlast a power cut.
+    tmpfs: ['/run'],
     restart: 'always',
     cap_add: ['SYS_ADMIN'],
     networks: { [NETWORK]: null },
     // A large volume takes hours to fill.
     healthcheck: {
       test: ['CMD', 'volume-health'],
-      interval: '2s',
+      interval: '3s',
       retries: 1,
       start_period: '24h',
     },

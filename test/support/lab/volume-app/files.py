@@ -64,4 +64,4 @@ while True:
             records.write(f"{host}-{sent} {sent} {time.time_ns() // 1000}\n")
     except OSError as error:
         print(error, flush=True)
-    time.sleep(0.2)
+    time.sleep(0.2 if sys.argv[1] == "call" else 0.5)
