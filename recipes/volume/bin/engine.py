@@ -79,7 +79,8 @@ def client_graph(numbers: Sequence[int] = NUMBERS, strict_locks: bool = False, *
         # Otherwise a power cut in the middle of a change could leave copies that differ, and no note of it.
         "optimistic-change-log": "off",
         "favorite-child-policy": "majority",
-        "granular-entry-heal": "on",
+        # Its list of changed names misses a change during which a copy goes away, so folders are compared whole.
+        "granular-entry-heal": "off",
         "use-anonymous-inode": "yes",
         "data-self-heal": "off",
         "metadata-self-heal": "off",

@@ -87,7 +87,10 @@ const findOutage = (
   const [kind, phrase] = looping
     ? (['crash-loop', 'is in a crash loop'] as const)
     : isDown
-      ? (['service-down', service.copies_of ? `has ${describeWholeCopies(working)}` : 'is down'] as const)
+      ? ([
+          'service-down',
+          service.copies_of ? `has ${describeWholeCopies(working)}` : 'is down',
+        ] as const)
       : (['service-degraded', `has ${describeReady(service, working, replicas.length)}`] as const)
   const { detail, steps } = looping ?? failing[0] ?? {}
   const hasLog = failing.some((each) => each.hasLog)
