@@ -115,6 +115,12 @@ export const SECTIONS: readonly FigureSection[] = [
       'Each [recipe](../docs/data/replicated-databases.md) runs on three hosts that share the CPUs of one machine. A plain client on each host writes up to ten rows a second through `db`. After each event, the database must have every acknowledged row.',
   },
   {
+    title: 'Replicated volumes',
+    scenarios: ['replicated-volume'],
+    about:
+      'A [replicated volume](../docs/data/replicated-volumes.md) on three hosts that share the CPUs and the disk of one machine. Their tunnel runs in user space.',
+  },
+  {
     title: 'Traffic between nodes on different hosts',
     scenarios: ['relay', 'shared'],
     about:

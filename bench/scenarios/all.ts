@@ -44,6 +44,7 @@ import { postgresCommits, postgresRecovery } from './postgres-archive.ts'
 import { query } from './query.ts'
 import { reads } from './reads.ts'
 import { relay } from './relay.ts'
+import { replicatedVolume } from './replicated-volume.ts'
 import { restore } from './restore.ts'
 import { roleFailover } from './role-failover.ts'
 import { serf } from './serf.ts'
@@ -110,6 +111,7 @@ export const SCENARIOS: readonly Scenario[] = [
   mariadb,
   postgresCommits,
   postgresRecovery,
+  replicatedVolume,
   imageUpdate,
   laptopUplink,
   visitorUpload,

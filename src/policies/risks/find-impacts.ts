@@ -37,7 +37,7 @@ export const findImpacts = (view: ClusterView, risks: readonly Risk[]): Impact[]
     return impacts.toSorted((a, b) => (b.outage_s ?? 1e9) - (a.outage_s ?? 1e9))[0]
   }
   return [...own.values()]
-    .filter(({ service }) => !keptVolume(specOf(service) ?? { container: {} }))
+    .filter(({ service }) => !keptVolume(specOf(service) ?? {}))
     .map(({ outage_s: _, ...impact }) => {
       const { outage_s, service = impact.service } = longest(impact.service) ?? {}
       return {
@@ -59,7 +59,7 @@ const assess = (
   const outage = (outage_s: number) => (isStranded ? {} : { outage_s })
   if (spec.members) {
     const loss = slots.length === 1 ? 'all' : isOfRecipe(spec) ? 'none' : 'unreplicated'
-    return { ...outage(ELECTION_S), loss }
+    return { ...outage(keptVolume(spec) ? NOTICE_S : ELECTION_S), loss }
   }
   const hasOtherHost = new Set(slots.map(({ owner }) => owner?.host)).size > 1
   if (!isHeldByData(slot))

@@ -42,9 +42,12 @@ const COMMAND_MS = 420_000
 const LOGS = `for name in $(docker ps -a --format '{{.Names}}' --filter 'name=^/(shop-|serfnode-host$)'); do
   echo "--- $name on $(hostname)"; docker logs -t --tail 25 "$name" 2>&1 | cut -c12-19,31-300; done`
 
+/** A server that has it as `debian:trixie-slim` builds the image of the copies without a network. */
+export const buildVolumeApp = () => buildTools(VOLUME_APP, join(import.meta.dirname, 'volume-app'))
+
 /** Each server has its volumes on a disk of its own, which can be full or lose its page cache. */
 export const openReplicatedVolume = async (images: string[] = []) => {
-  await buildTools(VOLUME_APP, join(import.meta.dirname, 'volume-app'))
+  await buildVolumeApp()
   const lab = await openLab({ hosts: SERVERS.length + 1, images: [IMAGE, VOLUME_APP, ...images] })
   const servers = SERVERS.map((name) => lab.host(name))
   const laptop = lab.host('h4')

@@ -5,7 +5,7 @@ FROM ${BASE}
 RUN set -eu; \
     apt-get update -qq; \
     DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
-      glusterfs-server python3 redis-server sqlite3; \
+      glusterfs-server python3 redis-server rsync sqlite3; \
     rm -rf /var/lib/apt/lists/* /etc/apt/sources.list /etc/apt/sources.list.d/*; \
     install -d -o nobody /files; echo 'of the image' >/files/seed
 COPY files.py /usr/local/bin/files

@@ -1,0 +1,79 @@
+// @test tier=vm needs=vm alone
+
+import assert from 'node:assert/strict'
+import { after, before, describe, test } from 'node:test'
+import { eventually } from '../../support/eventually.ts'
+import { printOnFailure } from '../../support/failure-logs.ts'
+import { IMAGE } from '../../support/images.ts'
+import { RECORDS, readWrites } from '../../support/lab/database-writes.ts'
+import type { LabHost } from '../../support/lab/host.ts'
+import { type Lab, openLab } from '../../support/lab/lab.ts'
+import {
+  buildVolumeApp,
+  REPLICATED,
+  VOLUME_APP,
+  WRITER,
+} from '../../support/lab/replicated-volume.ts'
+import { noLab } from '../../support/lab/requirements.ts'
+import { run, up } from '../../support/lab/shop.ts'
+import { installSshKey, openSsh } from '../../support/lab/ssh.ts'
+import { cutPowerAfter } from '../../support/vm/power-cut.ts'
+import { addVm, VM_PATIENCE_MS, type Vm } from '../../support/vm/vm.ts'
+
+describe('a replicated volume with a copy on a Debian 13 under QEMU', { skip: noLab() }, () => {
+  let lab: Lab
+  let h1: LabHost
+  let vm: Vm
+
+  const until = <T>(probe: () => Promise<T>) =>
+    eventually(probe, { within: VM_PATIENCE_MS, every: 3_000 })
+  const untilWhole = () =>
+    until(async () =>
+      assert.equal((await run(h1, 'volume', 'ls')).match(/3 of 3 copies whole/g)?.length, 3),
+    )
+  const listIds = () => readWrites(lab, ['h1']).map(({ id }) => id)
+  const inVm = (service: string, command: string) =>
+    vm.shell(`docker exec $(docker ps -qf name=shop-${service}-) sh -c '${command}'`)
+
+  before(async () => {
+    await buildVolumeApp()
+    lab = await openLab({ hosts: 2, images: [IMAGE, VOLUME_APP] })
+    const host = lab.host('h1')
+    h1 = { ...host, tryExec: (line) => host.tryExec(line, { timeoutMs: 2 * VM_PATIENCE_MS }) }
+    const ssh = await openSsh(lab)
+    vm = await addVm(lab, ssh, h1.address)
+    await installSshKey(h1, ssh)
+    await h1.docker('tag', VOLUME_APP, 'debian:trixie-slim')
+    await h1.write(`${RECORDS}/host`, 'h1')
+    await h1.exec(['install', '-m', '666', '/dev/null', `${RECORDS}/writes`])
+    const services = {
+      writer: { ...WRITER, deploy: { placement: { constraints: ['node.hostname == h1'] } } },
+      reader: { ...WRITER, command: ['sleep', 'infinity'], volumes: ['files:/files'] },
+    }
+    const project = { services, volumes: { files: REPLICATED } }
+    await Promise.all([vm.boot(), up(h1, project)])
+    printOnFailure(() => run(h1, 'ps'))
+    await run(h1, 'host', 'add', lab.host('h2').address, vm.address, '--timeout', '10m')
+    await up(h1, project)
+    await untilWhole()
+  })
+  after(() => lab?.close())
+
+  test('is read there by an app that AppArmor confines', async () => {
+    assert.equal(
+      await inVm('reader', 'cat /files/seed /proc/self/attr/current'),
+      'of the image\ndocker-default (enforce)',
+    )
+  })
+
+  test('has every acknowledged file on that disk after a power cut', async () => {
+    const count = listIds().length
+    await cutPowerAfter(vm, () => until(async () => assert.ok(listIds().length > count + 30)))
+    const ids = listIds()
+    await untilWhole()
+    assert.equal(
+      await inVm('files-copy', `echo ${ids.join(' ')} | files check /store/brick/data`),
+      '',
+    )
+  })
+})
