@@ -85,7 +85,7 @@ const checkRemount = async (
 
 const prepareAdoption = async (
   project: string,
-  { key, volume, host }: Adoption,
+  { key, volume, host, removed }: Adoption,
   specs: Specs,
   cluster: VolumeCluster,
   { progress, context }: ServiceDeps,
@@ -115,7 +115,7 @@ const prepareAdoption = async (
   const plain =
     (await inspectVolumeIfExists(docker, volume)) && (await requirePlainVolume(access, volume))
   if (plain) await assertRenamable(access, [plain])
-  if (plain && isShared(volume, specs))
+  if (plain && removed.length > 0 && isShared(volume, specs))
     await refuseLocalDatabase(access, { volume, entry: volume }, context.signal)
   const foreign = (await listVolumeUsers(docker, [volume])).find(
     ({ Labels }) => !Labels[LABEL.replica],

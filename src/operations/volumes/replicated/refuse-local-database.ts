@@ -5,7 +5,7 @@ import type { VolumeEngine } from '../../../runtime/volumes/copies/copy-volumes.
 import { toVolumeAccess, volumePath } from '../../../runtime/volumes/copies/workspace.ts'
 
 /**
- * Before a volume is shared by hosts. Such a database could not be opened afterwards, so this spares the
+ * Before a volume in use is shared by hosts. Such a database could not be opened afterwards, so this spares the
  * outage. `entry` is the plain volume, or the folder in which it is mounted.
  */
 export const refuseLocalDatabase = async (
@@ -22,7 +22,7 @@ export const refuseLocalDatabase = async (
     'conflict',
     `${volume} has the SQLite database ${file}, whose write-ahead log works on only one host`,
     {
-      hint: 'give each service that mounts the volume one replica, or move the database into a volume of its own',
+      hint: 'give each service that mounts the volume one replica, or move the database into a volume of its own; if no service opens that file, run down, and then up',
     },
   )
 }
