@@ -145,8 +145,11 @@ const withReplication = async (
 }
 
 /** The services that end before a volume changes its form. */
-const listReplaced = ({ replication }: ObservedEngine): string[] =>
+const listReplaced = ({ replication }: Pick<ObservedEngine, 'replication'>): string[] =>
   replication?.changes.flatMap(({ removed }) => removed) ?? []
+
+const listOrphans = (engine: ObservedEngine, deployed: readonly ServiceView[]): string[] =>
+  findOrphans(engine.project, deployed).filter((name) => !listReplaced(engine).includes(name))
 
 export const observeCluster = async (
   written: ObservedEngine,
@@ -170,9 +173,7 @@ export const observeCluster = async (
     networks: await readLocalNetworks(docker, narrowed),
     missingVariables: await observeMissingVariables(request, readStored),
     askableOrphans: isAsking
-      ? findOrphans(project, await readProjectServices(connection, project.name)).filter(
-          (name) => !listReplaced(engine).includes(name),
-        )
+      ? listOrphans(engine, await readProjectServices(connection, project.name))
       : [],
   }
 }
@@ -225,7 +226,7 @@ export const observeDeploy = async (
   const needsServices =
     options.removeOrphans || options.deps === false || (options.rerunsJobs === false && hasJob)
   const deployed = needsServices ? await readProjectServices(connection, project.name) : []
-  const removed = options.removeOrphans ? findOrphans(project, deployed) : before.agreedRemovals
+  const removed = options.removeOrphans ? listOrphans(before, deployed) : before.agreedRemovals
   const specSources = { project, options, drafts, mounts, deployed, backupJob, nonce: randomUUID() }
   const specs = toStoredSpecs(specSources, mounts.plans)
   const { ingress, problems } = toIngressRequest(before, specs)

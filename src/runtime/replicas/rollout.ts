@@ -177,9 +177,10 @@ const retireSlot = (state: SlotState, input: RolloutInput): RolloutDecision[] =>
 
 /** On a drained host, its users may still have to start elsewhere. */
 const isMountInUse = (
-  { assignment: { spec }, containers }: SlotState,
+  { assignment: { spec, deletion }, containers }: SlotState,
   input: RolloutInput,
 ): boolean =>
+  deletion === undefined &&
   mountedVolume(spec) !== undefined &&
   spec.placement.is_global &&
   input.containers.some(
