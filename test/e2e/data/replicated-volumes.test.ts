@@ -53,7 +53,6 @@ describe('a replicated volume through the life of a cluster', { skip: noLab() },
       /replicated: true.*shop\/web: down until you act; loses its data/s,
     )
     const output = await app.serfnode('up')
-    console.log(output)
     assert.match(output, /replicate volume shop_files, which stops web/)
     await app.untilWriting()
     await app.assertOnEveryCopy()
@@ -79,8 +78,8 @@ describe('a replicated volume through the life of a cluster', { skip: noLab() },
   test('a second up changes nothing, and a release from before the copies is refused', async () => {
     assert.doesNotMatch(await app.serfnode('up'), /will |warning/)
     const { code, output } = await app.trySerfnode('rollback', 'web')
-    console.log(output)
     assert.notEqual(code, 0)
+    assert.match(output, /has no earlier version/)
   })
 
   test('hosts see the locks of each other, and SQLite refuses a write-ahead log', async () => {
@@ -144,7 +143,7 @@ for _ in range(10):
     await app.serfnode('up')
     assert.doesNotMatch(await app.serfnode('backup', 'now'), /lacks|partial/)
     await inWeb('rm -r /files/h*; touch /files/later')
-    console.log(await app.serfnode('backup', 'restore', '--yes'))
+    await app.serfnode('backup', 'restore', '--yes')
     await app.untilWhole()
     for (const host of await findWeb()) await app.assertReadable(host, 'web')
     assert.doesNotMatch(await inWeb('ls /files'), /later/)
@@ -152,7 +151,7 @@ for _ in range(10):
 
   test('without the key it is a plain volume again, and gains the key in place', async () => {
     await app.writeProject({ web: WEB }, { files: {} })
-    console.log(await app.serfnode('up', '--remove-orphans'))
+    await app.serfnode('up', '--remove-orphans')
     const [host, other] = await findWeb()
     assert.equal(other, undefined)
     await app.assertReadable(host!, 'web')

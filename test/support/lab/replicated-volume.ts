@@ -126,15 +126,8 @@ export const openReplicatedVolume = async (images: string[] = []) => {
     ids: readonly string[],
   ): Promise<string[]> => {
     assert.notEqual(ids.length, 0)
-    const line = [
-      'docker',
-      'exec',
-      '-i',
-      await containerOn(server, service),
-      'files',
-      'check',
-      folder,
-    ]
+    const [container = ''] = (await containerOn(server, service)).split('\n')
+    const line = ['docker', 'exec', '-i', container, 'files', 'check', folder]
     return (
       (await server.exec(line, { input: ids.join('\n'), timeoutMs: 300_000 })).match(/\S+/g) ?? []
     )
