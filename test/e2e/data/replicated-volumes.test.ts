@@ -167,8 +167,8 @@ for _ in range(10):
       async () => (await app.trySerfnode('host', 'ls')).stdout,
       /unreachable.*unreachable/s,
     )
-    console.log(await app.serfnode('host', 'rm', 'h1', 'h2', '--yes'))
-    console.log(await app.serfnode('up'))
+    for (const name of ['h1', 'h2']) console.log(await app.serfnode('host', 'rm', name, '--yes'))
+    assert.match(await app.serfnode('up'), /goes on with its last copy/)
     await app.assertReadable(h3, 'web')
   })
 
