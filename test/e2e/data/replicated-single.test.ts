@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { eventually, untilMatch } from '../../support/eventually.ts'
 import { findGaps } from '../../support/lab/database-writes.ts'
-import { freezeHost, suspendHost } from '../../support/lab/freeze.ts'
+import { freezeHost } from '../../support/lab/freeze.ts'
 import type { LabHost } from '../../support/lab/host.ts'
 import {
   APP,
@@ -85,24 +85,20 @@ describe('a single replica on a replicated volume', { skip: noLab() }, () => {
     await assertBack('a restart', app.servers, Date.now())
   })
 
-  test('does not start elsewhere while the kernel of its stalled host holds the volume', async () => {
-    const [host, since] = [await app.findRedis(), Date.now()]
-    const resume = await suspendHost(host)
-    try {
-      const others = app.except(host)
-      const readLogs = () =>
-        Promise.all(others.map((each) => each.tryExec(['docker', 'logs', 'shop-queue-mount-1'])))
-      // A tunnel in user space stalls with its host, and the copies then drop the lock.
-      await untilMatch(
-        async () => JSON.stringify(await readLogs()),
-        /to let go of the volume|is mounted/,
-      )
-    } finally {
-      resume()
-    }
-    await untilCalm()
-    await app.serfnode('restart', 'redis')
-    await assertBack('its host stalls', app.servers, since)
+  test('keeps a second mount out for as long as its own holds the volume', async () => {
+    const [other] = app.except(await app.findRedis()) as [LabHost]
+    const copy = await app.containerOn(other, 'queue-copy')
+    const image = await other.docker('inspect', '--format', '{{.Image}}', copy)
+    const members = [1, 2, 3].map((number) => `shop-queue-copy-${number}`).join(' ')
+    await other.docker(
+      ...['run', '-d', '--name', 'rival', '--network', `container:${copy}`, '--tmpfs', '/share'],
+      ...['--cap-add', 'SYS_ADMIN', '--device', '/dev/fuse', '-e', `COPIES=${members}`],
+      ...[image, 'volume-mount', 'one-host'],
+    )
+    await untilMatch(() => other.docker('logs', 'rival'), /waits for its last host to let go/)
+    await app.untilWriting(app.servers, 'keys')
+    assert.equal(await other.docker('exec', 'rival', 'ls', '/share'), '')
+    await other.docker('rm', '-f', 'rival')
   })
 
   test('leaves a drained host together with its mount', async () => {
