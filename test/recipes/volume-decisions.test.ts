@@ -1,4 +1,4 @@
-// @test needs=python3
+// @test tier=fast needs=python3
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
