@@ -67,6 +67,7 @@ describe('the report of what would not survive', () => {
     assert.deepEqual(JSON.parse(await succeed('what-if --json')), {
       hosts: 2,
       outages: [],
+      impacts: [],
       backups: [],
       risks: [
         {

@@ -64,8 +64,8 @@ describe('x-serfnode.replicated', () => {
   })
 
   test('updates start-first only for all hosts', async () => {
-    const orders = [undefined, 'one-host', 'all-hosts'].map(
-      async (access) => (await convert({ web: USER }, access)).web.in_place,
+    const orders = ([undefined, 'one-host', 'all-hosts'] as const).map(
+      async (access) => (await convert({ web: USER }, access)).web!.in_place,
     )
     assert.deepEqual(await Promise.all(orders), [true, true, false])
   })
@@ -75,7 +75,7 @@ describe('x-serfnode.replicated', () => {
       { web: { image: 'a', volumes: ['files:/files:ro'] } },
       'all-hosts',
     )
-    const host = withReplicatedMounts(web.host, web)
+    const host = withReplicatedMounts(web!.host, web!)
     assert.deepEqual(
       [host.Binds, host.Mounts],
       [
@@ -90,13 +90,13 @@ describe('x-serfnode.replicated', () => {
         ],
       ],
     )
-    assert.deepEqual(listMountSources(host, []), listMountSources(web.host, []))
+    assert.deepEqual(listMountSources(host, []), listMountSources(web!.host, []))
   })
 
   test('has its copies deleted by down -v of the file', async () => {
     const Labels = { 'com.docker.compose.project': 'shop' }
     const volumes = ['shop_files.copy.2', 'shop_other.copy.2'].map((Name) => ({ Name, Labels }))
-    assert.deepEqual(selectVolumes(volumes, toVolumeScope(await load({ web: USER }))), [
+    assert.deepEqual(selectVolumes(volumes as never, toVolumeScope(await load({ web: USER }))), [
       { name: 'shop_files.copy.2' },
     ])
   })
@@ -118,8 +118,8 @@ describe('a replicated volume on three hosts', () => {
     const sim = await deploy({ web: USER, worker: USER }, 'one-host')
     const [first] = sim.where('files-mount')
     assert.deepEqual([sim.where('web'), sim.where('worker'), sim.causes()], [[first], [first], []])
-    assert.match(impactsOf(sim)[0], /about 45s; loses nothing/)
-    sim.host(first).kill()
+    assert.match(impactsOf(sim)[0]!, /about 45s; loses nothing/)
+    sim.host(first!).kill()
     await sim.run(25_000)
     assert.deepEqual([...sim.where('web'), ...sim.where('files-mount')], [])
     await sim.until(() =>
@@ -136,7 +136,7 @@ describe('a replicated volume on three hosts', () => {
     const check = async (name: string, access?: Access) =>
       checkVolumeForms(
         `shop/${name}`,
-        (await convert({ web: USER }, access))[name],
+        (await convert({ web: USER }, access))[name]!,
         viewOf(sim).state,
       ) !== undefined
     assert.deepEqual(
@@ -163,7 +163,7 @@ describe('a network share', () => {
   const placementOf = async (files: object, keys = {}) => {
     const { volumes, has_data, is_once } = (
       await loadSpecs({ services: { web: { ...USER, ...keys } }, volumes: { files } })
-    ).web.placement
+    ).web!.placement
     return [volumes.length, has_data, is_once]
   }
 

@@ -32,5 +32,5 @@ def find_differences(source: str) -> list[str]:
         before = list(peers.ask(source, request))
         own = [store.describe(path) for path in paths]
         after = list(peers.ask(source, request))
-        paths = [path for path, *seen in zip(paths, before, own, after) if not is_equal(*seen)]
+        paths = [path for path, *seen in zip(paths, before, own, after, strict=True) if not is_equal(*seen)]
     return paths

@@ -87,7 +87,7 @@ def client_graph(numbers: Sequence[int] = NUMBERS, strict_locks: bool = False, *
         "entry-self-heal": "off",
         **{key.replace("_", "-"): value for key, value in replication.items()},
     }
-    clients = [translator(name, "protocol/client", {**connection, "remote-host": COPIES[number - 1]}) for name, number in zip(names, numbers)]
+    clients = [translator(name, "protocol/client", {**connection, "remote-host": COPIES[number - 1]}) for name, number in zip(names, numbers, strict=True)]
     return "".join([*clients, translator("replicate", "cluster/replicate", options, *names)])
 
 

@@ -19,6 +19,7 @@ OUTDATED = f"{STORE}/outdated"
 HANDLES = f"{BRICK}/.glusterfs"
 ROOT_ID = uuid.UUID(int=1)
 
+LIBC = ctypes.CDLL(None)
 GET_FLAGS, SET_FLAGS, SYNC_FLAG = 0x80086601, 0x40086602, 0x8
 
 
@@ -65,7 +66,7 @@ def set_aside() -> None:
         os.rename(BRICK, f"{OUTDATED}/{uuid.uuid4()}")
 
 
-def flush(how: Callable[[int], object] = ctypes.CDLL(None).syncfs) -> None:
+def flush(how: Callable[[int], object] = LIBC.syncfs) -> None:
     folder = os.open(STORE, os.O_RDONLY)
     try:
         if how(folder):

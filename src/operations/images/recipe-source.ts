@@ -8,10 +8,10 @@ import { recipeOf } from '../../spec/compose/load/load-context.ts'
 import type { ComposeBuild } from '../../spec/compose/model.ts'
 import { packEntries } from '../build/build-context.ts'
 import { byBytes, listContext, readIgnoreRules, shareDockerfile } from '../build/context-folder.ts'
-import { findRecipe, PROJECT_PATHS, VOLUME_RECIPE } from '../init/installed-recipe.ts'
+import { findRecipeBuild, PROJECT_PATHS, VOLUME_RECIPE } from '../init/installed-recipe.ts'
 
 export const readRecipeSource = async (recipe: string, dir: string) => {
-  const installed = await findRecipe(recipe)
+  const installed = await findRecipeBuild(recipe)
   const dockerfile = await readFile(join(installed, 'Dockerfile'), 'utf8')
   const entries: (FolderEntry & { dir: string })[] = []
   // BuildKit skips a file with a known size and time, and all versions of Serfnode's image have one time.

@@ -5,7 +5,7 @@ import { CommandError } from '../../lib/command-error.ts'
 import { COMPOSE_FILE_NAMES } from '../../spec/compose/load/locate-project.ts'
 import { parseEnvFile } from '../../spec/container/env-file.ts'
 import { readTextFile, tryReadText } from '../../spec/yaml/read-file.ts'
-import { findRecipe, isProjectFile, VOLUME_RECIPE } from './installed-recipe.ts'
+import { findRecipe, isProjectFile } from './installed-recipe.ts'
 import { findExisting, readProjectFiles, writeProjectFiles } from './project-files.ts'
 
 export type AddedRecipe = {
@@ -25,7 +25,7 @@ const NOTHING_WRITTEN = 'nothing was written'
 
 /** Writes a recipe's settings into the project in `folder`, with passwords. Checks all before it writes. */
 export const addRecipe = async (name: string, folder: string): Promise<AddedRecipe> => {
-  const files = await readProjectFiles(await findRecipe(name, [VOLUME_RECIPE]), name, isProjectFile)
+  const files = await readProjectFiles(await findRecipe(name), name, isProjectFile)
   await refuseUsedFolder(join(folder, name))
   const envFile = join(folder, '.env')
   const { text, values } = await readDotEnv(envFile)

@@ -17,17 +17,21 @@ export const VOLUME_RECIPE = 'volume'
 
 const findRecipes = (): string => findInstalledFolder('recipes', 'postgres/compose.yaml')
 
-export const findRecipe = async (name: string, except: readonly string[] = []): Promise<string> => {
+export const findRecipe = async (name: string): Promise<string> => {
   const recipes = findRecipes()
   const entries = await readdir(recipes, { withFileTypes: true })
   const names = entries
-    .flatMap((entry) => (entry.isDirectory() && !except.includes(entry.name) ? entry.name : []))
+    .flatMap((entry) => (entry.isDirectory() && entry.name !== VOLUME_RECIPE ? entry.name : []))
     .sort()
   if (names.includes(name)) return join(recipes, name)
   throw new CommandError('usage', `there is no recipe ${JSON.stringify(name)}`, {
     hint: `the recipes are: ${names.join(', ')}`,
   })
 }
+
+/** The folder from which an image is built. */
+export const findRecipeBuild = async (name: string): Promise<string> =>
+  name === VOLUME_RECIPE ? join(findRecipes(), name) : findRecipe(name)
 
 export const readRecipeServices = (name: string): Promise<string | undefined> =>
   readFileIfExists(join(findRecipes(), name, 'services.yaml'))

@@ -8,9 +8,7 @@ import { type RememberedHost, requireCluster } from '../../connect/clusters/clus
 import { refuseOldHosts } from '../../connect/nodes/refuse-old-hosts.ts'
 import type { ContainerSummary, Docker } from '../../drivers/docker/client.ts'
 import type { Progress } from '../../lib/terminal/progress.ts'
-import { listReplicatedVolumes } from '../../spec/compose/replicated-volumes.ts'
 import type { ProjectSettings } from '../../spec/service/project-settings.ts'
-import { parseReplicaCopy } from '../../spec/service/replicated-volumes.ts'
 import type { Specs } from '../../spec/service/service-spec.ts'
 import { isJob, type ServiceSpec } from '../../spec/service/service-spec.ts'
 import type { ServiceView } from '../../views/service-view.ts'
@@ -29,7 +27,6 @@ import { type ComposeState, observeCompose } from '../take-over/check-take-over.
 import { type OtherHosts, observeOtherHosts } from '../take-over/other-hosts.ts'
 import { observeMissingVariables } from '../variables/missing-variables.ts'
 import type { MissingVariable } from '../variables/variable-sources.ts'
-import type { Replication } from '../volumes/replicated/observe-replication.ts'
 import {
   type CutCallers,
   chooseConverter,
@@ -46,6 +43,7 @@ import {
 } from './guards/volumes.ts'
 import { findOrphans } from './orphans.ts'
 import { observeRenewal, type Renewal } from './renew-volumes.ts'
+import { listReplaced, type ReplicatedRequest, withReplication } from './replication.ts'
 import type { ClusterRequest, UpRequest } from './request.ts'
 import { parseScale } from './request.ts'
 import { observeServices, type ProjectImages, type SpecSources, toStoredSpecs } from './specs.ts'
@@ -62,15 +60,13 @@ export type Preparation = {
   backupJob?: ServiceSpec
 }
 
-export type ObservedEngine = UpRequest & {
+export type ObservedEngine = ReplicatedRequest & {
   node: ObservedHostNode
   /** For the folders that still have the files of a recipe. */
   copiedRecipes: readonly UpVerdict[]
   containers: readonly ContainerSummary[]
   /** Undefined unless Docker Compose has the project on this engine. */
   compose: ComposeState | undefined
-  /** Absent unless a volume is replicated, or is to be. The request then has the services that keep it. */
-  replication?: Replication
 }
 
 export type ObservedCluster = ObservedEngine &
@@ -132,21 +128,6 @@ export const openPreparation = async (
         }
   return { docker, progress, connection, pendingImages: [] }
 }
-
-const withReplication = async (
-  engine: ObservedEngine,
-  connection: ClusterConnection,
-): Promise<ObservedEngine> => {
-  const { hosts, volumes = [] } = connection.cluster
-  const hasKey = hosts.length > 1 && listReplicatedVolumes(engine.project).length > 0
-  if (!hasKey && !volumes.some(({ name }) => parseReplicaCopy(name))) return engine
-  const { observeReplication } = await import('../volumes/replicated/observe-replication.ts')
-  return { ...engine, ...(await observeReplication(engine, connection)) }
-}
-
-/** The services that end before a volume changes its form. */
-const listReplaced = ({ replication }: Pick<ObservedEngine, 'replication'>): string[] =>
-  replication?.changes.flatMap(({ removed }) => removed) ?? []
 
 const listOrphans = (engine: ObservedEngine, deployed: readonly ServiceView[]): string[] =>
   findOrphans(engine.project, deployed).filter((name) => !listReplaced(engine).includes(name))

@@ -2,7 +2,6 @@
 // next rule.
 
 import { AWAITS_PRE_START, RUNS_POST_START, RUNS_PRE_START } from '../../spec/service/hooks.ts'
-import { isKeeperContainer } from '../../spec/service/replicated-volumes.ts'
 import { isFinalState } from '../../spec/task/status.ts'
 import { awaitsPostStart, awaitsPreStart } from '../hooks/hook-state.ts'
 import { isUp, type ObservedContainer } from '../observed-container.ts'
@@ -27,7 +26,7 @@ type ContainerRule = (
 /** A registry that hangs must not keep later tasks from starting. */
 export const MAX_PULL_HOLD_MS = 60_000
 
-/** How often the repair of a replicated volume is reported. */
+/** How often a task's progress is read. */
 const PROGRESS_MS = 3_000
 
 export const decide = (context: RuleContext): TaskDecision => {
@@ -136,7 +135,7 @@ const keepRunning: ContainerRule = ({ task, history, input }, container) => {
   const stableAt = history.failures > 0 ? history.run.since + STABLE_MS : 0
   const restartAt = unhealthyRestartAt(history.health, task.restartUnhealthy)
   // The engine sends no event when only the output of a health check changes.
-  const hasProgress = isKeeperContainer(container.labels) && container.health?.status !== 'healthy'
+  const hasProgress = task.reportsProgress && container.health?.status !== 'healthy'
   const progressAt = hasProgress ? input.now + PROGRESS_MS : 0
   const deadlines = [history.run.upAt, stableAt, restartAt, crashesEndAt(history), progressAt]
   const wakeAt = Math.min(...deadlines.filter((at) => at > input.now))

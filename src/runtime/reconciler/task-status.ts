@@ -1,7 +1,6 @@
 // Turns the result of a pass into the TaskStatus that users and other nodes see.
 
 import type { Logger } from '../../lib/log.ts'
-import { isKeeperContainer } from '../../spec/service/replicated-volumes.ts'
 import type { CodedReason } from '../../spec/task/reason-code.ts'
 import { isFinalState, type TaskStatus } from '../../spec/task/status.ts'
 import { findHookFailure } from '../hooks/hook-state.ts'
@@ -99,14 +98,14 @@ const findLastReason = ({
 }
 
 const toHealthStatus = ({
+  task,
   history,
   decision: { state, container },
 }: PlannedTask): TaskStatus['health'] => {
   if (state !== 'running' || !container?.health || !history.health) return undefined
   // After a successful startup probe it gets connections, while the engine still says `starting`.
   const status = isHealthy(container, history) ? 'healthy' : history.health.status
-  const isTelling =
-    status === 'unhealthy' || (status === 'starting' && isKeeperContainer(container.labels))
+  const isTelling = status === 'unhealthy' || (status === 'starting' && task.reportsProgress)
   const output = isTelling ? container.health.output : ''
   return { status, since: toIso(history.health.since), ...(output !== '' && { output }) }
 }

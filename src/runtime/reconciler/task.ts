@@ -51,6 +51,8 @@ export type Task = {
   joins?: readonly string[] | undefined
   /** A manual stop outlasts a restart of the node, whatever the restart policy. */
   persistsManualStop: boolean
+  /** Until it is healthy, the output of its health check says how far it is. */
+  reportsProgress?: true
   /** Files to copy in before each start, by path from the root. If this rejects, the start fails. */
   renderedFiles?: () => Promise<readonly FileToWrite[]>
   /** Resolves when other containers have given up the host ports that the container `id` needs. */

@@ -3,6 +3,7 @@
 import type { FileToWrite } from '../../drivers/docker/api/archive.ts'
 import { DEFAULT_UNHEALTHY_RESTARTS } from '../../spec/container/restart.ts'
 import { boundHostPorts, canPublish, type HostPort } from '../../spec/service/host-ports.ts'
+import { keptVolume } from '../../spec/service/replicated-volumes.ts'
 import { isJob, isRestartedWhenUnhealthy, isSystemSpec } from '../../spec/service/service-spec.ts'
 import type { UnhealthyRestarts } from '../../spec/types.ts'
 import type { ImageFetchProgress } from '../images/image-fetcher.ts'
@@ -64,6 +65,7 @@ export const toReplicaTask = (replica: Replica, context: ReplicaTaskContext): Ta
       renderFiles && { renderedFiles: () => renderFiles(replica) }),
     sharesNodeNetwork: false,
     persistsManualStop: true,
+    ...(keptVolume(spec) && { reportsProgress: true }),
   }
   return joinNamespaces(task, replica, context.owners)
 }

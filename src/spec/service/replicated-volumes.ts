@@ -35,9 +35,6 @@ export const mountedVolume = ({ container }: Labelled): string | undefined =>
 export const keptVolume = (spec: Labelled): string | undefined =>
   copiedVolume(spec) ?? mountedVolume(spec)
 
-export const isKeeperContainer = (labels: Readonly<Record<string, string>>): boolean =>
-  keptVolume({ container: { Labels: labels } }) !== undefined
-
 /** By the key of the volume in the Compose file. */
 export const copyService = (key: string): string => `${key}-copy`
 

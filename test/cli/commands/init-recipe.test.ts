@@ -26,7 +26,10 @@ describe('serfnode init --recipe', () => {
   }
 
   test('makes a valid project of each recipe, with only its settings and private passwords', async () => {
-    for (const name of await readdir(join(ROOT, 'recipes'))) {
+    // The programs of replicated volumes are no recipe that a project could include.
+    assert.match((await init('volume', 'new/volume')).stderr, /no recipe "volume"/)
+    const names = (await readdir(join(ROOT, 'recipes'))).filter((name) => name !== 'volume')
+    for (const name of names) {
       const { code, stdout, stderr } = await init(name, `new/${name}`)
       assert.deepEqual([code, stderr], [0, ''])
       const project = join(dir, 'new', name)

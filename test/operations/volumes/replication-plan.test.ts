@@ -20,6 +20,17 @@ const toMount = (is_global: boolean) => ({ placement: { volumes: [], is_global }
 const DEPLOYED = { web: USER, 'files-copy': toMount(false), 'files-mount': toMount(true) }
 const REPLICATED = { volumes: toCopies('h1', 'h2', 'h3'), deployed: DEPLOYED }
 
+type Facts = {
+  web?: object
+  key?: object
+  hosts?: object[]
+  volumes?: object[]
+  deployed?: object
+  holders?: string[]
+  selected?: string[]
+  mayChange?: boolean
+}
+
 const plan = async ({
   web = { scale: 2 },
   key = KEY,
@@ -28,13 +39,13 @@ const plan = async ({
   deployed = {},
   holders = [],
   ...facts
-}: Record<string, unknown> = {}) => {
+}: Facts = {}) => {
   const services = { web: { image: 'a', volumes: ['files:/files'], ...web } }
   const { accesses, changes, verdicts } = planReplication({
     project: await loadProject(JSON.stringify({ services, volumes: { files: key } })),
     selected: ['web'],
     mayChange: true,
-    cluster: { hosts, volumes },
+    cluster: { hosts, volumes } as never,
     deployed: new Map(
       Object.entries(deployed).map(([name, spec]) => [
         name.includes('/') ? name : `shop/${name}`,
@@ -49,7 +60,7 @@ const plan = async ({
       accesses.get('files') ?? 'plain',
       ...changes.map(({ type, removed }) => `${type} ${removed}`.trim()),
     ].join(', '),
-    change: changes[0],
+    change: changes[0] as { host?: string; copies?: readonly { host: string }[] },
     said: [firstRefusal(verdicts), ...listWarnings(verdicts)].join(''),
     isRefused: firstRefusal(verdicts) !== '',
   }
@@ -70,7 +81,7 @@ describe('a plain volume with the key', () => {
       assert.equal((await plan({ web })).summary, 'all-hosts, adopt')
   })
 
-  const OBSTACLES: [RegExp, object][] = [
+  const OBSTACLES: [RegExp, Facts][] = [
     [/need 3 hosts/, { hosts: toHosts('up', 'up') }],
     [/need 3 hosts/, { hosts: toHosts('up', 'up', 'drained') }],
     [/h4 is not reachable/, { hosts: toHosts('up', 'up', 'up', 'gone') }],
@@ -141,11 +152,11 @@ describe('a volume with copies', () => {
   test('becomes plain when its other hosts were removed, with a warning', async () => {
     const { summary, change, said, isRefused } = await plan({ ...REPLICATED, hosts: toHosts('up') })
     assert.match(summary, /^plain, release/)
-    assert.deepEqual([change.copies.map(({ host }) => host), isRefused], [['h1'], false])
+    assert.deepEqual([change.copies?.map(({ host }) => host), isRefused], [['h1'], false])
     assert.match(said, /its last copy/)
   })
 
-  const REFUSALS: [RegExp, object][] = [
+  const REFUSALS: [RegExp, Facts][] = [
     [/while h3 is away/, { key: {}, hosts: toHosts('up', 'up', 'gone') }],
     [/all copies of shop_files are gone/, { hosts: toHosts('up'), volumes: toCopies('old') }],
     [

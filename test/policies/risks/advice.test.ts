@@ -56,8 +56,8 @@ const CASES: [cause: string, written: ComposeFile, ...advised: ComposeFile[]][] 
   ['no-standby shop_data', app(DATA, { volumes: { data: {} } }), app(DATA, PROTECTED)],
   ['no-failover', app(DATA, { volumes: { data: standby('5m') } }), app(DATA, PROTECTED)],
   [
-    'volume-driver shop_nfs',
-    app({ volumes: ['nfs:/data'] }, { volumes: { nfs: { driver_opts: { type: 'nfs' } } } }),
+    'volume-driver shop_disk',
+    app({ volumes: ['disk:/data'] }, { volumes: { disk: { driver_opts: { type: 'ext4' } } } }),
     app(DATA, PROTECTED),
   ],
   [

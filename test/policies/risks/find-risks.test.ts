@@ -108,7 +108,7 @@ describe("the risks of a host's death", () => {
     const sim = await openCluster()
     await sim.deploy(app({ volumes: ['data:/data', './logs:/logs'] }, { volumes: { data: {} } }))
     assert.deepEqual(sim.causes(), ['writable-folder ./logs', 'no-standby shop_data'])
-    assert.match(`${formatAllRisks(sim.risks()).at(-1)}`, /first remove .*; add to the volume/)
+    assert.match(`${formatAllRisks(sim.risks()).at(-1)}`, /first remove .*, add to the volume/)
     await sim.deploy(DATABASE)
     await sim.assertSurvives('app')
   })

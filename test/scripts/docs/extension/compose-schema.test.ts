@@ -84,6 +84,7 @@ service:
   - backup: { type: mariadb, replaces: [/data], omits: [test], external: true }
   - { ingress: { url: shop.example.com/api, port: 80, ${ROUTE_KEYS.join(', ')} } }
 volume:
+  - replicated: true
   - standby: 5m
   - standby:
       every: 5m

@@ -1,0 +1,27 @@
+// Where `up` meets replicated volumes. Their module is loaded only if the cluster has one, or the file asks for one.
+
+import { listReplicatedVolumes } from '../../spec/compose/replicated-volumes.ts'
+import { parseReplicaCopy } from '../../spec/service/replicated-volumes.ts'
+import type { ClusterConnection } from '../images/cluster-images.ts'
+import type { Replication } from '../volumes/replicated/observe-replication.ts'
+import type { UpRequest } from './request.ts'
+
+export type ReplicatedRequest = UpRequest & {
+  /** Absent unless a volume is replicated, or is to be. The request then has the services that keep it. */
+  replication?: Replication
+}
+
+export const withReplication = async <Request extends ReplicatedRequest & { compose: unknown }>(
+  request: Request,
+  connection: ClusterConnection,
+): Promise<Request> => {
+  const { hosts, volumes = [] } = connection.cluster
+  const hasKey = hosts.length > 1 && listReplicatedVolumes(request.project).length > 0
+  if (!hasKey && !volumes.some(({ name }) => parseReplicaCopy(name))) return request
+  const { observeReplication } = await import('../volumes/replicated/observe-replication.ts')
+  return { ...request, ...(await observeReplication(request, connection)) }
+}
+
+/** The services that end before a volume changes its form. */
+export const listReplaced = ({ replication }: Pick<ReplicatedRequest, 'replication'>): string[] =>
+  replication?.changes.flatMap(({ removed }) => removed) ?? []
