@@ -54,6 +54,16 @@ describe('a copy with data', () => {
     assert.equal(decide(whole(1), whole(2), whole(3, { id: 'b', seen: { 1: 11 } })), 'serve ready')
   })
 
+  test('may be given up for a new transfer only if both others lack nothing', () => {
+    const blaming = whole(2, { blames: { 1: 3 } })
+    const count = (own: object, ...peers: object[]) => call('count_replaceable', own, peers)
+    assert.equal(count(whole(1), blaming, whole(3)), 3)
+    for (const third of [empty(3), whole(3, { id: 'b' }), whole(3, { blames: { 2: 1 } })])
+      assert.equal(count(whole(1), blaming, third), null)
+    assert.equal(count(whole(1, { blames: { 3: 1 } }), blaming, whole(3)), null)
+    assert.equal(count(whole(1), whole(2), whole(3)), null)
+  })
+
   test('repairs the other without the third only while that is empty', () => {
     const blaming = whole(1, { blames: { 2: 1 } })
     assert.deepEqual(call('choose_healed', blaming, [whole(2), empty(3)]), [1, 2])

@@ -61,6 +61,14 @@ def is_blaming(copy: dict, other: dict) -> bool:
     return copy["blames"].get(str(other["number"]), 0) > 0
 
 
+def count_replaceable(own: dict, peers: list[dict]) -> int | None:
+    """How many files this copy is behind in, if both others lack nothing, so that it could be filled again."""
+    whole = [peer for peer in peers if peer["phase"] == "whole" and peer["id"] == own.get("id")]
+    if len(whole) < 2 or any(is_blaming(copy, peer) for copy in [own, *whole] for peer in whole):
+        return None
+    return max(peer["blames"].get(str(own["number"]), 0) for peer in whole) or None
+
+
 def choose_healed(own: dict, peers: list[dict]) -> list[int]:
     """A repair needs all its copies. One of two drops the notes on the third, so that must be empty."""
     same = [peer for peer in peers if peer.get("id") == own["id"]]
