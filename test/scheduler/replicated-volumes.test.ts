@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { listReplicators } from '../../src/operations/backup/restore/restore-guards.ts'
 import { listMountSources } from '../../src/operations/mounts/mount-sources.ts'
 import { selectVolumes, toVolumeScope } from '../../src/operations/volumes/project-volumes.ts'
 import {
@@ -91,6 +92,12 @@ describe('x-serfnode.replicated', () => {
       ],
     )
     assert.deepEqual(listMountSources(host, []), listMountSources(web!.host, []))
+  })
+
+  test('has its users and its two services removed for a restore', async () => {
+    const project = await load({ web: USER, db: { image: 'a' } })
+    assert.deepEqual(listReplicators(project, ['shop_files']), ['web', 'files-copy', 'files-mount'])
+    assert.deepEqual(listReplicators(project, ['shop_other']), [])
   })
 
   test('has its copies deleted by down -v of the file', async () => {

@@ -28,6 +28,11 @@ import { type OtherHosts, observeOtherHosts } from '../take-over/other-hosts.ts'
 import { observeMissingVariables } from '../variables/missing-variables.ts'
 import type { MissingVariable } from '../variables/variable-sources.ts'
 import {
+  listReplaced,
+  type ReplicatedRequest,
+  withReplication,
+} from '../volumes/replicated/with-replication.ts'
+import {
   type CutCallers,
   chooseConverter,
   findCallers,
@@ -43,7 +48,6 @@ import {
 } from './guards/volumes.ts'
 import { findOrphans } from './orphans.ts'
 import { observeRenewal, type Renewal } from './renew-volumes.ts'
-import { listReplaced, type ReplicatedRequest, withReplication } from './replication.ts'
 import type { ClusterRequest, UpRequest } from './request.ts'
 import { parseScale } from './request.ts'
 import { observeServices, type ProjectImages, type SpecSources, toStoredSpecs } from './specs.ts'

@@ -124,7 +124,6 @@ export const openShop = (deployed = Object.keys(SPECS)) => {
       }),
     }),
     remove: async () => {},
-    listReplicators: async () => [],
     create: async (names: readonly string[]) => add(names, false),
     deploy: async (names: readonly string[]) => add(withNeeded(names, SPECS), true),
     stop: async (keys: readonly string[]) => {

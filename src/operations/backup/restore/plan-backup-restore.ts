@@ -34,7 +34,7 @@ export type BackupRestorePlan = {
   items: string[]
 }
 
-export type RestoredCluster = Pick<PlacementView, 'hosts' | 'replicas'> & {
+export type RestoredCluster = Pick<PlacementView, 'hosts' | 'replicas' | 'volumes'> & {
   /** The project's services, without the job of its backups. */
   deployed: readonly Pick<ServiceView, 'name' | 'ready' | 'state' | 'mounts'>[]
   /** Of all projects. */

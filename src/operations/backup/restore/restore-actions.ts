@@ -5,8 +5,7 @@ import type { HostClient } from '../../../connect/api/host-client.ts'
 import { projectOfKey, splitServiceKey, toServiceKey } from '../../../lib/replica-key.ts'
 import { createProgress } from '../../../lib/terminal/progress.ts'
 import type { LoadedProject } from '../../../spec/compose/load/open-project.ts'
-import { isReplicated, listKeepers } from '../../../spec/compose/replicated-volumes.ts'
-import { listVolumeKeys } from '../../../spec/compose/standby.ts'
+import { listKeepers } from '../../../spec/compose/replicated-volumes.ts'
 import { BACKUP_SERVICE } from '../../../spec/service/backup.ts'
 import type { OperationContext } from '../../context.ts'
 import { removeServices } from '../../down/remove-services.ts'
@@ -22,7 +21,6 @@ import { awaitReady, startReplicas } from '../../lifecycle/start-replicas.ts'
 import { stopReplicas } from '../../lifecycle/stop-replicas.ts'
 import type { UpOptions } from '../../up/request.ts'
 import { upProject } from '../../up/up-project.ts'
-import { requireCopies } from '../../volumes/replicated/retire-copies.ts'
 import { deploySpecs } from '../deploy-specs.ts'
 import { readDeployedSpecs } from '../deployed-specs.ts'
 import type { BackupWorker } from '../open-worker.ts'
@@ -96,18 +94,6 @@ export const createRestoreActions = (
       await removeServices(project.name, stranded, { host, progress, context }).finally(
         progress.done,
       )
-    },
-
-    listReplicators: async (volumes) => {
-      const keys = Object.entries(project.volumes ?? {}).flatMap(([key, { name }]) =>
-        volumes.includes(name) && isReplicated(project, key) ? key : [],
-      )
-      if (keys.length === 0) return []
-      requireCopies(await host.hosts(), volumes)
-      const users = Object.keys(project.services).filter((name) =>
-        listVolumeKeys(project.services[name] ?? {}).some((key) => keys.includes(key)),
-      )
-      return [...users, ...listKeepers(project, keys)]
     },
 
     create: (services) => up(services, { start: false, deps: false, allowNewFolders: true }),

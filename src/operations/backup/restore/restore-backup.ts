@@ -14,6 +14,7 @@ import { assertSameProject } from '../../project/same-project.ts'
 import type { Consent } from '../../streams/confirm.ts'
 import { runSteps } from '../../up/step.ts'
 import { agreeOnPlan } from '../../up/up-project.ts'
+import { requireCopies } from '../../volumes/replicated/retire-copies.ts'
 import { type BackupPart, describeGaps } from '../backup-catalog.ts'
 import {
   type BackupWorker,
@@ -31,6 +32,7 @@ import {
   describeConsequence,
   hasOutsideData,
   listOverwrittenPaths,
+  listReplicators,
   refuseOtherProject,
   refuseUnmountedPaths,
 } from './restore-guards.ts'
@@ -142,6 +144,8 @@ export const restoreBackup = async (
   const hasData = names.length > 0 || isElsewhere || (await opened.hasLeftData(paths))
   if (as) refuseOtherProject(original.name, plan, outage, settings, { isCopy, hasData })
   if (!isCopy) refuseUnmountedPaths(plan, listProjectMounts(project))
+  const volumes = plan.sets.flatMap((set) => set.volumes)
+  requireCopies(cluster, volumes)
   const gaps = index.missing.filter(
     (gap) => service === undefined || gap.services.includes(service),
   )
@@ -190,6 +194,7 @@ export const restoreBackup = async (
         settings,
         project: toRestoredProject(project),
         hasData,
+        replicatedBy: listReplicators(project, volumes),
         toCommand,
         context,
       },

@@ -1,8 +1,10 @@
 // What a restore refuses before it changes anything, and what it asks. Pure.
+
 import { CommandError } from '../../../lib/command-error.ts'
 import { isInProject, splitServiceKey } from '../../../lib/replica-key.ts'
 import type { ComposeProject } from '../../../spec/compose/model.ts'
 import type { ProjectMount } from '../../../spec/compose/project-paths.ts'
+import { isReplicated, listKeepers } from '../../../spec/compose/replicated-volumes.ts'
 import { listVolumeKeys } from '../../../spec/compose/standby.ts'
 import { isSystemPath } from '../../../spec/container/mount-path.ts'
 import { BACKUP_SERVICE, type BackupSettings } from '../../../spec/service/backup.ts'
@@ -19,6 +21,17 @@ export const listOverwrittenPaths = (
     dumped.includes(service) && !isReadOnly && !isSystemPath(source) ? path : [],
   ),
 ]
+
+/** The services that use or keep those of these volumes that are replicated. */
+export const listReplicators = (project: ComposeProject, volumes: readonly string[]): string[] => {
+  const keys = Object.entries(project.volumes ?? {}).flatMap(([key, { name }]) =>
+    volumes.includes(name) && isReplicated(project, key) ? key : [],
+  )
+  const users = Object.entries(project.services).flatMap(([name, service]) =>
+    listVolumeKeys(service).some((key) => keys.includes(key)) ? name : [],
+  )
+  return [...users, ...listKeepers(project, keys)]
+}
 
 /** Even new servers may reach the data of this service. */
 export const hasOutsideData = (

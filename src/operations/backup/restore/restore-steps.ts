@@ -29,8 +29,6 @@ export type RestoreActions = {
   /** From the Compose file, without starting them. */
   create(services: readonly string[]): Promise<void>
   deploy(services: readonly string[]): Promise<void>
-  /** The services that must not be deployed while these volumes are replaced, because some are replicated. */
-  listReplicators(volumes: readonly string[]): Promise<string[]>
   stop(services: readonly string[]): Promise<void>
   start(running: readonly string[]): Promise<void>
   /** Starts only the replicas of `services` and of what those need, and waits until they are ready. */
@@ -45,6 +43,8 @@ export type Restore = {
   project: RestoredProject
   /** False on new servers, where there is nothing to protect. */
   hasData: boolean
+  /** The users and keepers of its replicated volumes. They must not be deployed while those are replaced. */
+  replicatedBy?: readonly string[]
   discardCurrent?: boolean | undefined
   skipRehearsal?: boolean | undefined
   /** The command that restores a backup in the same way. */
@@ -161,7 +161,7 @@ const save = async (
 const replaceData = async (
   plan: BackupRestorePlan,
   outage: Outage,
-  { project, hasData, discardCurrent, toCommand, context }: Restore,
+  { project, hasData, discardCurrent, replicatedBy = [], toCommand, context }: Restore,
   actions: RestoreActions,
   progress: Progress,
 ): Promise<void> => {
@@ -182,7 +182,7 @@ const replaceData = async (
   await saveMore(present)
   await actions.stop(outage.databases)
   // A deployed service would tie its volumes to the removed host that had its folder.
-  const replicators = await actions.listReplicators(sets.flatMap((set) => set.volumes))
+  const replicators = volumes ? replicatedBy : []
   if (replicators.length > 0) progress.isChanged = true
   await actions.remove([...created, ...replicators])
   if (volumes) {

@@ -16,7 +16,7 @@ const isCopyOf = (name: string, volumes: readonly string[]): boolean =>
 
 /** The records of the copies of these volumes. Throws CommandError if the host of one is away. */
 export const requireCopies = (
-  { hosts, volumes: records = [] }: PlacementView,
+  { hosts, volumes: records = [] }: Pick<PlacementView, 'hosts' | 'volumes'>,
   volumes: readonly string[],
 ): VolumeView[] => {
   const copies = records.filter(({ name }) => isCopyOf(name, volumes))

@@ -1,10 +1,10 @@
 // Where `up` meets replicated volumes. Their module is loaded only if the cluster has one, or the file asks for one.
 
-import { listReplicatedVolumes } from '../../spec/compose/replicated-volumes.ts'
-import { parseReplicaCopy } from '../../spec/service/replicated-volumes.ts'
-import type { ClusterConnection } from '../images/cluster-images.ts'
-import type { Replication } from '../volumes/replicated/observe-replication.ts'
-import type { UpRequest } from './request.ts'
+import { listReplicatedVolumes } from '../../../spec/compose/replicated-volumes.ts'
+import { parseReplicaCopy } from '../../../spec/service/replicated-volumes.ts'
+import type { ClusterConnection } from '../../images/cluster-images.ts'
+import type { UpRequest } from '../../up/request.ts'
+import type { Replication } from './observe-replication.ts'
 
 export type ReplicatedRequest = UpRequest & {
   /** Absent unless a volume is replicated, or is to be. The request then has the services that keep it. */
@@ -18,7 +18,7 @@ export const withReplication = async <Request extends ReplicatedRequest & { comp
   const { hosts, volumes = [] } = connection.cluster
   const hasKey = hosts.length > 1 && listReplicatedVolumes(request.project).length > 0
   if (!hasKey && !volumes.some(({ name }) => parseReplicaCopy(name))) return request
-  const { observeReplication } = await import('../volumes/replicated/observe-replication.ts')
+  const { observeReplication } = await import('./observe-replication.ts')
   return { ...request, ...(await observeReplication(request, connection)) }
 }
 
