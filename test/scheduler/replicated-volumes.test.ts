@@ -1,17 +1,25 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { listReplicators } from '../../src/operations/backup/restore/restore-guards.ts'
+import { toDownTarget } from '../../src/operations/down/down-target.ts'
 import { listMountSources } from '../../src/operations/mounts/mount-sources.ts'
 import { selectVolumes, toVolumeScope } from '../../src/operations/volumes/project-volumes.ts'
 import {
   type Access,
   withKeepers,
 } from '../../src/operations/volumes/replicated/keeper-services.ts'
+import {
+  requireCopies,
+  requireIdleCopies,
+} from '../../src/operations/volumes/replicated/retire-copies.ts'
 import { listVolumeSets } from '../../src/policies/custody/archives/volume-sets.ts'
 import { findImpacts } from '../../src/policies/risks/find-impacts.ts'
 import { withReplicatedMounts } from '../../src/runtime/mounts/replicated-mounts.ts'
 import { scaleServices } from '../../src/scheduler/desired-state.ts'
 import { checkVolumeForms } from '../../src/scheduler/volumes/replicated-volumes.ts'
+import { diagnoseCluster } from '../../src/views/diagnosis/cluster-diagnosis.ts'
+import { toPlacementView } from '../../src/views/placement-view.ts'
+import { toServiceViews } from '../../src/views/service-view.ts'
 import { describeImpact } from '../../src/views/text/describe-impact.ts'
 import { guessScan, toSpecs } from '../policies/risks/compose-specs.ts'
 import { loadSpecs, openCluster, WITH_FAILOVER } from '../policies/risks/deployed-file.ts'
@@ -100,6 +108,21 @@ describe('x-serfnode.replicated', () => {
     assert.deepEqual(listReplicators(project, ['shop_other']), [])
   })
 
+  test('has its two services taken down with its last user', async () => {
+    const project = await load({ web: USER, worker: USER })
+    const existing = ['web', 'worker', 'files-copy', 'files-mount']
+    const select = async (...services: string[]) =>
+      (
+        await toDownTarget({ name: 'shop', project }, { services }, 'enabled', {
+          engine: {},
+        } as never)
+      ).select?.(existing)
+    assert.deepEqual(
+      [await select('web'), await select('web', 'worker'), await select()],
+      [['web'], existing, existing],
+    )
+  })
+
   test('has its copies deleted by down -v of the file', async () => {
     const Labels = { 'com.docker.compose.project': 'shop' }
     const volumes = ['shop_files.copy.2', 'shop_other.copy.2'].map((Name) => ({ Name, Labels }))
@@ -119,6 +142,26 @@ describe('a replicated volume on three hosts', () => {
       [sets.map(({ volumes, replicated }) => [volumes, replicated]), omitted],
       [[[[{ name: 'shop_files', service: 'shop/web' }], 'files']], []],
     )
+  })
+
+  test('counts its whole copies in the problems, and cannot be replaced while deployed or a host is away', async () => {
+    const sim = await deploy({ web: { ...USER, scale: 2 } }, 'all-hosts')
+    const look = () => ({
+      placement: toPlacementView(viewOf(sim), 0),
+      services: toServiceViews(viewOf(sim), new Map()),
+      members: [],
+      clock: 0,
+    })
+    assert.throws(() => requireIdleCopies(look().placement, ['shop_files']), /while it is deployed/)
+    assert.equal(requireCopies(look().placement, ['shop_files']).length, 3)
+    sim.host('h3').kill()
+    await sim.run(60_000)
+    assert.match(
+      JSON.stringify(diagnoseCluster(look())),
+      /shop\/files-copy has 2 of 3 copies whole/,
+    )
+    assert.throws(() => requireCopies(look().placement, ['shop_files']), /h3 is away with a copy/)
+    assert.deepEqual(requireIdleCopies(look().placement, ['shop_other']), [])
   })
 
   test('keeps single users together, and moves them only after their host is fenced', async () => {

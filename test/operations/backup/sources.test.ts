@@ -63,6 +63,17 @@ const list = (settings = {}, cluster = {}, only?: Parameters<typeof listSources>
 }
 
 describe('what a backup has', () => {
+  test('is a replicated volume and none of its copies, or a gap while it is not mounted', () => {
+    const volumes = [1, 2].map((member) =>
+      volume(`shop_files.copy.${member}`, 'files-copy', { member }),
+    )
+    const listFiles = (sets: object[], settings = {}) =>
+      list(settings, { volumes, sets, services: [] })
+    assert.deepEqual(listFiles([set(['shop/web'], 'shop_files')]), ['shop_files'])
+    assert.deepEqual(listFiles([]), ['no shop_files: no running service has it mounted'])
+    assert.deepEqual(listFiles([], { exclude: ['shop_files'] }), [])
+  })
+
   test("is the project's dumps, volumes and writable paths, and no files of a database with a dump", () => {
     assert.deepEqual(list(), [
       'dump of db',

@@ -52,6 +52,16 @@ describe('an empty volume in place of one with content', () => {
       await up([mount], isFolder ? { allowNewFolders: true } : { allowNewVolumes: true })
     })
 
+  test('is refused in place of a replicated one, also after a down', async (t) => {
+    const { up, down, record, h1 } = await deploy(t)
+    await down()
+    await h1.docker.removeVolume('shop_one')
+    await h1.docker.createVolume('shop_one.copy.1', OF_SHOP)
+    h1.put('shop_one.copy.1/state.json')
+    record({ name: 'shop_one.copy.1', service: 'one-copy' })
+    await assert.rejects(up(['two:/data'], DRY), REFUSAL)
+  })
+
   test('is refused although it exists, and taken once it has content', async (t) => {
     const { up, h2 } = await deploy(t)
     await h2.docker.createVolume('shop_two')

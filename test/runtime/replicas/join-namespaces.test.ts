@@ -128,3 +128,25 @@ describe('a replica that joins the namespace of another', () => {
     assert.deepEqual(steps({ vpn, app }, containers), ['create app'])
   })
 })
+
+describe('a replica with a replicated volume', () => {
+  const web = spec({
+    in_place: true,
+    replicated: [{ volume: 'shop_files', service: 'vpn', is_shared: true }],
+  })
+
+  test('gets no container until the mount on its host is healthy', () => {
+    assert.deepEqual(steps({ vpn, web }, [of('vpn')], false), [])
+    assert.deepEqual(steps({ vpn, web }, [of('vpn')]), ['create web'])
+  })
+
+  test('is stopped when the mount has restarted, and not while that only lacks its copies', () => {
+    assert.deepEqual(steps({ vpn, web }, [of('vpn', { startedAt: 20 }), inside('vpn', 'web')]), [
+      'stop web',
+    ])
+    assert.deepEqual(
+      steps({ vpn, web }, [of('vpn', { startedAt: 5 }), inside('vpn', 'web')], false),
+      [],
+    )
+  })
+})

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { LABEL } from '../../../src/runtime/labels.ts'
 import type { ObservedContainer } from '../../../src/runtime/observed-container.ts'
 import type { ServiceAssignment } from '../../../src/runtime/replicas/assignments.ts'
 import {
@@ -11,6 +12,7 @@ import {
   type RolloutInput,
   withReplaceTimeout,
 } from '../../../src/runtime/replicas/rollout.ts'
+import { MOUNT_LABEL } from '../../../src/spec/service/replicated-volumes.ts'
 import { container, spec } from './fixtures.ts'
 
 const DRAIN_MS = 1_000
@@ -260,4 +262,23 @@ describe('a service that is deleted', () => {
       decide({ spec: spec({ replicas: 0 }), deletion }, [one]).summary
     assert.deepEqual([remaining('later'), remaining('now')], [['shop/web/1/aaaaaaaa keep'], []])
   })
+})
+
+test('the mount of a replicated volume stays on a drained host until its users have ended', () => {
+  const base = spec({
+    container: { Labels: { [MOUNT_LABEL]: 'shop_files' } } as never,
+    in_place: true,
+  })
+  const mount = { ...base, replicas: 0, placement: { ...base.placement, is_global: true } }
+  const own = container('shop/web/1', mount.version, { id: 'mount' })
+  const user = container('shop/app/1', mount.version, {
+    id: 'user',
+    labels: { [LABEL.joins]: 'mount' },
+  })
+  const isKept = (assignment: Parameters<typeof decide>[0], other: ObservedContainer) =>
+    decide(assignment, [own, other]).summary.includes('shop/web/1 keep')
+  assert.equal(isKept({ spec: mount }, user), true)
+  assert.equal(isKept({ spec: mount }, { ...user, status: 'exited' }), false)
+  assert.equal(isKept({ spec: mount }, { ...user, labels: {} }), false)
+  assert.equal(isKept({ spec: mount, deletion: 'now' }, user), false)
 })

@@ -5,7 +5,7 @@ import { eventually } from '../eventually.ts'
 import { printOnFailure } from '../failure-logs.ts'
 import { IMAGE } from '../images.ts'
 import { buildTools } from '../tools-image.ts'
-import { commandOn } from './command.ts'
+import { commandOn, spawnCommand } from './command.ts'
 import { findGaps, RECORDS, readWrites } from './database-writes.ts'
 import type { LabHost } from './host.ts'
 import { openLab } from './lab.ts'
@@ -149,6 +149,7 @@ export const openReplicatedVolume = async (images: string[] = []) => {
     laptop,
     trySerfnode,
     serfnode,
+    spawn: (...argv: string[]) => spawnCommand(laptop, argv, ENV),
     writes,
     keys: () => readWrites(lab, SERVERS, 'keys'),
     findMissing,
