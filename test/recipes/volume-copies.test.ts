@@ -134,7 +134,7 @@ describe('the three copies of a volume', () => {
     await copyAll('/snapshot', '/store')
     await docker('start', copy(3))
     await untilWhole()
-    assert.match(await docker('logs', copy(3)), /is being filled[^]*is whole[^]*is being filled/)
+    assert.match(await docker('logs', copy(3)), /is being filled.*is whole.*is being filled/s)
     assert.equal(await onDisk(3, 'cat later'), 'later')
   })
 })

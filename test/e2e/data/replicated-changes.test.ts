@@ -49,7 +49,7 @@ describe('changes to a replicated volume and its hosts', { skip: noLab() }, () =
       said += chunk
     })
     const closed = once(command, 'close')
-    await untilMatch(async () => said, words, { every: 10 })
+    await untilMatch(async () => said, words)
     await signalCommand(command, 'SIGKILL')
     await closed
     await app.serfnode('up')
