@@ -1,6 +1,8 @@
 """Compares a filled copy with a whole one. The engine's count of pending files can be 0 while files are missing."""
 
+import os
 import time
+from collections import Counter
 from collections.abc import Iterator
 
 import peers
@@ -8,6 +10,8 @@ import store
 
 # A file that is in use differs for a moment, and one that is being repaired for longer.
 ROUNDS = 30
+# The engine's repair on a slow network.
+ENTRY_S, BYTES_PER_S = 0.1, 2e6
 
 
 def list_files() -> Iterator:
@@ -34,3 +38,13 @@ def find_differences(source: str) -> list[str]:
         after = list(peers.ask(source, request))
         paths = [path for path, *seen in zip(paths, before, own, after, strict=True) if not is_equal(*seen)]
     return paths
+
+
+def estimate_longest_repair(source: str) -> float:
+    """For how many seconds one folder or file may keep the count of pending files from falling."""
+    entries: Counter[str] = Counter()
+    largest = 0
+    for path, (_, size) in peers.ask(source, {"type": "list"}):
+        entries[os.path.dirname(path)] += 1
+        largest = max(largest, size)
+    return ENTRY_S * max(entries.values(), default=0) + largest / BYTES_PER_S

@@ -62,16 +62,31 @@ export const prepareRelease = async (
   const users = Object.entries(specs).filter(([, { placement }]) =>
     placement.volumes.includes(volume),
   )
-  const hasOtherData = ({ host }: StoredCopy): boolean =>
-    (cluster.placement.volumes ?? []).some(
-      (each) =>
-        each.host === host &&
-        each.project === project &&
-        users.some(([name]) => name === each.service),
-    )
-  const preferred = copies.toSorted((a, b) => Number(hasOtherData(b)) - Number(hasOtherData(a)))
+  const names = users.map(([name]) => name)
+  const labels = { [PROJECT_LABEL]: project, [VOLUME_LABEL]: key }
+  const imported = [
+    { name: volume, source: volume, service: toServiceKey(project, names[0] ?? key), labels },
+  ]
+  const constraints = users.flatMap(([, { placement }]) => placement.constraints)
+  const ranked = await Promise.all(
+    copies.map(async (copy) => {
+      const isThere = (each: { host?: string | undefined; project: string; service: string }) =>
+        each.host === copy.host && each.project === project && names.includes(each.service)
+      const { volumes = [], replicas } = cluster.placement
+      const fits = await openImportTarget(cluster, copy.host, imported, constraints).then(
+        Boolean,
+        () => false,
+      )
+      // The users will have to run there, also with their other volumes and folders.
+      const isHome = replicas.some(
+        (each) => isThere(each) && specs[each.service]?.placement.has_folder,
+      )
+      return { copy, rank: 2 * Number(isHome || volumes.some(isThere)) + Number(fits) }
+    }),
+  )
+  const preferred = ranked.sort((a, b) => b.rank - a.rank)
   const opened = (
-    await Promise.all(preferred.map((copy) => openCopy(copy, cluster, context.signal)))
+    await Promise.all(preferred.map(({ copy }) => openCopy(copy, cluster, context.signal)))
   ).flat()
   const choose = async () => {
     const statuses = await Promise.all(opened.map(({ run, number }) => run('status', `${number}`)))
@@ -86,17 +101,13 @@ export const prepareRelease = async (
       },
     )
   }
-  await choose()
+  await openImportTarget(cluster, (await choose()).host, imported)
 
   return async () => {
     const copy = await choose()
     const { access } = copy
     progress.update(`making a plain volume of ${copy.name} on ${access.name}`)
-    const labels = { [PROJECT_LABEL]: project, [VOLUME_LABEL]: key }
-    const service = toServiceKey(project, users[0]?.[0] ?? key)
-    const target = await openImportTarget(cluster, copy.host, [
-      { name: volume, source: volume, service, labels },
-    ])
+    const target = await openImportTarget(cluster, copy.host, imported)
     const ended = new AbortController()
     try {
       leaseCopies(access, target.id, ended.signal)

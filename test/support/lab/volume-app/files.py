@@ -17,7 +17,7 @@ def content(name: str) -> bytes:
 
 def path(folder: str, name: str) -> str:
     """A new folder every ten seconds, so that folders are repaired too."""
-    return f"{folder}/{name[:-7]}/{name}"
+    return f"{folder}/{name[:-9]}/{name[:-7]}/{name}"
 
 
 def write(name: str, is_renamed: bool) -> None:
