@@ -142,12 +142,12 @@ export const observeCluster = async (
   context: OperationContext,
 ): Promise<ObservedCluster> => {
   const [{ docker }, connection] = [prepared, await prepared.connection]
-  const engine = await withReplication(written, connection)
+  let preview: Promise<UpPreview | undefined> | undefined
+  const readStored = () => (preview ??= readPreview(connection, written.project.name))
+  const engine = await withReplication(written, connection, readStored)
   const { project, narrowed, options } = engine
   const { env, engine: target } = context
   const request = { ...engine, cluster: connection.cluster }
-  let preview: Promise<UpPreview | undefined> | undefined
-  const readStored = () => (preview ??= readPreview(connection, project.name))
   const logins = target.cluster && (await requireCluster(target.cluster.name, env)).hosts
   const isAsking = options.asksAboutOrphans && canAsk(context)
   return {

@@ -41,8 +41,8 @@ describe('changes to a replicated volume and its hosts', { skip: noLab() }, () =
       { files },
       { 'x-serfnode': { alerts: { ntfy: `${receiver.url}/ntfy` } } },
     )
-  /** Kills `up` when it has said that, and repeats it. */
-  const interruptUp = async (words: RegExp): Promise<void> => {
+  /** Kills `up` when it has said that, and runs it again after `meanwhile`. */
+  const interruptUp = async (words: RegExp, meanwhile?: () => Promise<unknown>): Promise<void> => {
     const command = await app.spawn('up')
     let said = ''
     command.stderr.on('data', (chunk) => {
@@ -52,6 +52,7 @@ describe('changes to a replicated volume and its hosts', { skip: noLab() }, () =
     await untilMatch(async () => said, words)
     await signalCommand(command, 'SIGKILL')
     await closed
+    await meanwhile?.()
     await app.serfnode('up')
     await app.untilWriting([h1()])
     await app.assertReadable(h1())
@@ -68,6 +69,8 @@ describe('changes to a replicated volume and its hosts', { skip: noLab() }, () =
   after(() => app?.close())
 
   test('an up that is killed while it makes the copies, or a plain volume, is finished by the next', async () => {
+    await write(REPLICATED)
+    await interruptUp(/its first copy/, () => write({}))
     await write(REPLICATED)
     await interruptUp(/its first copy/)
     await write({})

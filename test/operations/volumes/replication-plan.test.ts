@@ -27,6 +27,7 @@ type Facts = {
   volumes?: object[]
   deployed?: object
   holders?: string[]
+  begun?: string[]
   selected?: string[]
   mayChange?: boolean
 }
@@ -38,6 +39,7 @@ const plan = async ({
   volumes = [],
   deployed = {},
   holders = [],
+  begun = [],
   ...facts
 }: Facts = {}) => {
   const services = { web: { image: 'a', volumes: ['files:/files'], ...web } }
@@ -52,7 +54,10 @@ const plan = async ({
         spec,
       ]),
     ),
-    holders: new Map([['shop_files', holders]]),
+    holders: new Map([
+      ['shop_files', holders],
+      ['shop_files.copy.1', begun],
+    ]),
     ...facts,
   })
   return {
@@ -111,6 +116,26 @@ describe('a plain volume with the key', () => {
       hosts: toHosts('up', 'up'),
     })
     assert.equal(isRefused, true)
+  })
+})
+
+describe('a volume whose files an interrupted up has moved into the first copy', () => {
+  const begun = ['h2']
+
+  test('gets its copies, or becomes plain again without the key', async () => {
+    assert.equal((await plan({ begun })).summary, 'all-hosts, adopt')
+    const { summary, change } = await plan({ begun, key: {} })
+    assert.deepEqual([summary, change.copies?.[0]?.host], ['plain, release', 'h2'])
+  })
+
+  test('is never mounted as an empty plain volume', async () => {
+    for (const facts of [
+      { hosts: toHosts('up', 'up', 'gone') },
+      { mayChange: false },
+      { mayChange: false, key: {} },
+    ])
+      assert.equal((await plan({ begun, ...facts })).isRefused, true)
+    assert.equal((await plan({ begun, selected: [] })).isRefused, false)
   })
 })
 

@@ -114,14 +114,16 @@ const prepareAdoption = async (
   const { docker } = access
   const plain =
     (await inspectVolumeIfExists(docker, volume)) && (await requirePlainVolume(access, volume))
-  if (plain) await assertRenamable(access, [plain])
-  if (plain && removed.length > 0 && isShared(volume, specs))
+  // Then the folder of the plain volume may have been renamed already.
+  const isBegun = (await inspectVolumeIfExists(docker, first)) !== undefined
+  if (plain && !isBegun) await assertRenamable(access, [plain])
+  if (plain && !isBegun && removed.length > 0 && isShared(volume, specs))
     await refuseLocalDatabase(access, { volume, entry: volume }, context.signal)
   const foreign = (await listVolumeUsers(docker, [volume])).find(
     ({ Labels }) => !Labels[LABEL.replica],
   )
   if (foreign) throw inUseError(foreign, access.name)
-  if (!plain && !(await inspectVolumeIfExists(docker, first)))
+  if (!plain && !isBegun)
     throw new CommandError('conflict', `volume ${volume} is gone from ${access.name}`)
 
   return async () => {

@@ -11,6 +11,7 @@ import { isReplicated } from '../../../spec/compose/replicated-volumes.ts'
 import { listVolumeKeys } from '../../../spec/compose/standby.ts'
 import {
   COPY_COUNT,
+  copiesVolume,
   copyService,
   mountService,
   parseReplicaCopy,
@@ -107,10 +108,27 @@ const planVolume = (key: string, facts: ReplicationFacts): Outcome => {
   const hosts = cluster.hosts.filter(({ state }) => state !== 'gone')
 
   if (records.length === 0) {
-    if (!isReplicated(project, key)) return {}
+    const first = { name: `${copiesVolume(volume)}.1`, number: 1 }
+    const begun = (facts.holders.get(first.name) ?? []).map((host) => ({ host, ...first }))
+    const unfinished = refuse(
+      `an interrupted up has moved the files of ${volume} into ${first.name}, and only an up of all its users, with three hosts that answer, finishes that`,
+    )
+    if (begun.length > 0 && !mayChange)
+      return { verdict: isSelected || !facts.mayChange ? unfinished : undefined }
+    if (!isReplicated(project, key))
+      return begun.length > 0
+        ? {
+            change: {
+              type: 'release',
+              copies: begun,
+              ...toChange([mountService(key), copyService(key)]),
+            },
+          }
+        : {}
     const hasGlobalUser = users.some(([, { deploy }]) => deploy?.mode === 'global')
     const [host] = facts.holders.get(volume) ?? []
     const obstacle = findAdoptionObstacle(volume, facts)
+    if (obstacle && begun.length > 0) return { verdict: unfinished }
     if (obstacle && hasGlobalUser && isSelected && hosts.length > 1)
       return {
         verdict: refuse(
