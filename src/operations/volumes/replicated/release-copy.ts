@@ -88,6 +88,12 @@ export const prepareRelease = async (
   const opened = (
     await Promise.all(preferred.map(({ copy }) => openCopy(copy, cluster, context.signal)))
   ).flat()
+  const [only, second] = opened
+  const isBare =
+    only && !second && JSON.parse(await only.run('status', `${only.number}`)).phase === 'empty'
+  // An `up` was killed before it moved the files.
+  if (isBare && (await inspectVolumeIfExists(only.access.docker, volume)))
+    return () => retireCopies(cluster, opened, [volume])
   const choose = async () => {
     const statuses = await Promise.all(opened.map(({ run, number }) => run('status', `${number}`)))
     const chosen = Number(await opened[0]?.run('choose', ...statuses))
