@@ -15,6 +15,7 @@ import { MAX_PACKAGE_AGE_MS } from '../base-image/package-date.ts'
 import type { StreamingContext } from '../context.ts'
 import { engineOf } from '../hosts/address/host-addresses.ts'
 import { listVersionedHosts } from '../hosts/host-versions.ts'
+import { awaitOtherCopies } from './await-copies.ts'
 import {
   describePlan,
   describeVersions,
@@ -102,7 +103,10 @@ const upgradeInTurn = async (
   const { out, err, signal } = context
   try {
     for (const [index, host] of hosts.entries()) {
-      if (host.installation.node.State.Running) await awaitOtherUpgrades(gateway, context)
+      if (host.installation.node.State.Running) {
+        if (host.steps.router) await awaitOtherCopies(host, gateway, context)
+        await awaitOtherUpgrades(gateway, context)
+      }
       err.line(`upgrading ${host.name} (${index + 1} of ${hosts.length})`)
       await runUpgrader(gateway, host, context)
       const router = host.steps.router ? ', with a new router' : ''
