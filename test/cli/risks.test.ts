@@ -55,6 +55,27 @@ describe('the report of what would not survive', () => {
     assert.equal((await succeed('what-if')).match(/ needs h1: /g)?.length, 80)
   })
 
+  test('counts the whole copies of each replicated volume, and shows a repair', async (t) => {
+    const { succeed, answers } = await openHost(t, [])
+    const copy = (number: number, ready: boolean, output: string, copy_of = 'shop_files') => ({
+      number,
+      ready,
+      copy_of,
+      status: { health: { output } },
+    })
+    const replicas = [
+      copy(1, true, 'is whole', 'shop_queue'),
+      copy(1, true, 'is whole'),
+      copy(2, false, 'is being filled'),
+      { ready: true },
+    ]
+    answers['/v1/hosts'] = { ...(answers['/v1/hosts'] as object), replicas }
+    assert.match(
+      await succeed('what-if'),
+      /\nshop_files has 1 of 3 copies whole; copy 2 is being filled\nshop_queue has 1 of 3 copies whole\n$/,
+    )
+  })
+
   test('does not fail the command if the node cannot give it', async (t) => {
     const { scale, answers } = await openHost(t, [])
     answers['/v1/risks'] = {}
@@ -68,6 +89,7 @@ describe('the report of what would not survive', () => {
       hosts: 2,
       outages: [],
       impacts: [],
+      copies: [],
       backups: [],
       risks: [
         {

@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { emptyClusterData } from '../../src/dashboard/cluster-data.ts'
+import { buildModel } from '../../src/dashboard/model/model.ts'
 import { listReplicators } from '../../src/operations/backup/restore/restore-guards.ts'
 import { toDownTarget } from '../../src/operations/down/down-target.ts'
 import { listMountSources } from '../../src/operations/mounts/mount-sources.ts'
+import { describeServiceState } from '../../src/operations/progress/service-state.ts'
 import { selectVolumes, toVolumeScope } from '../../src/operations/volumes/project-volumes.ts'
 import {
   type Access,
@@ -144,7 +147,7 @@ describe('a replicated volume on three hosts', () => {
     )
   })
 
-  test('counts its whole copies in the problems, and cannot be replaced while deployed or a host is away', async () => {
+  test('counts its whole copies in problems, ps and the dashboard, and cannot be replaced while deployed or a host is away', async () => {
     const sim = await deploy({ web: { ...USER, scale: 2 } }, 'all-hosts')
     const look = () => ({
       placement: toPlacementView(viewOf(sim), 0),
@@ -160,6 +163,15 @@ describe('a replicated volume on three hosts', () => {
       JSON.stringify(diagnoseCluster(look())),
       /shop\/files-copy has 2 of 3 copies whole/,
     )
+    const { placement: hosts, services } = look()
+    const copies = services.find(({ copies_of }) => copies_of)!
+    assert.match(describeServiceState(copies), /^2 of 3 copies whole/)
+    const { items } = buildModel({ ...emptyClusterData(), hosts, services } as never, 0)
+    assert.match(
+      JSON.stringify(items.get('service/shop/files-copy')?.facts),
+      /shop_files has 2 of 3 copies whole/,
+    )
+    assert.match(impactsOf(sim)[0]!, /^shop\/web: down until you act/)
     assert.throws(() => requireCopies(look().placement, ['shop_files']), /h3 is away with a copy/)
     assert.deepEqual(requireIdleCopies(look().placement, ['shop_other']), [])
   })

@@ -3,7 +3,10 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { after, before, describe, test } from 'node:test'
+import { PACKAGES_LABEL } from '../../../src/operations/base-image/build-identity.ts'
+import { STAGED_IMAGE } from '../../../src/operations/upgrade/read-installation.ts'
 import { eventually, untilMatch } from '../../support/eventually.ts'
+import { IMAGE } from '../../support/images.ts'
 import { signalCommand } from '../../support/lab/command.ts'
 import { type LabReceiver, startReceiver } from '../../support/lab/receiver.ts'
 import {
@@ -92,11 +95,24 @@ describe('changes to a replicated volume and its hosts', { skip: noLab() }, () =
     await app.assertOnEveryCopy()
   })
 
+  test('an upgrade replaces each node and router in turn', async () => {
+    await h1().write(
+      '/srv/image/Dockerfile',
+      `FROM ${IMAGE}\nLABEL ${PACKAGES_LABEL}=${new Date().toISOString()}`,
+    )
+    const image = await h1().docker('build', '-qt', STAGED_IMAGE, '/srv/image')
+    await app.measure('an upgrade', [h1()], () => app.serfnode('upgrade', '--routers'))
+    for (const host of app.servers)
+      assert.equal(await host.docker('inspect', '-f', '{{.Image}}', 'serfnode-router'), image)
+    await app.assertOnEveryCopy()
+  })
+
   test('an alert counts the whole copies, and an update goes on without the dead host', async () => {
     await app.lab.kill('h3')
     const readAlerts = async () =>
       (await receiver.requests('/ntfy')).map(({ body }) => body).join('\n')
     await untilMatch(readAlerts, /2 of 3 copies whole/)
+    assert.match(await app.serfnode('what-if'), /^shop_files has 2 of 3 copies whole/m)
     await app.serfnode('up', '--force-recreate')
     await app.untilWriting([h1()])
     await app.boot(app.lab.host('h3'))

@@ -8,6 +8,11 @@ import { toRiskPrefixes } from '../../../operations/hosts/report-risks.ts'
 import { formatAge } from '../../../spec/units.ts'
 import { type ClusterProblem, isCritical } from '../../../views/diagnosis/problem.ts'
 import { predictTakeover } from '../../../views/diagnosis/takeover-faults.ts'
+import {
+  type CopiesState,
+  describeCopiesState,
+  listCopiesStates,
+} from '../../../views/text/describe-copies.ts'
 import { describeImpact } from '../../../views/text/describe-impact.ts'
 import { describeRisks, formatAllRisks } from '../../../views/text/describe-risks.ts'
 import { replicaHostName, replicaName } from '../../../views/text/replica-labels.ts'
@@ -16,9 +21,15 @@ import { formatProblem } from '../../output/problems.ts'
 
 type WhatIfCommandOptions = { kill?: string[]; json?: boolean }
 
+type Present = {
+  outages: readonly ClusterProblem[]
+  copies: readonly CopiesState[]
+  backups: readonly BackupAge[]
+}
+
 const printRisks = async (
   host: HostClient,
-  { outages, backups }: { outages: readonly ClusterProblem[]; backups: readonly BackupAge[] },
+  { outages, copies, backups }: Present,
   json: boolean | undefined,
   context: CommandContext,
 ) => {
@@ -29,7 +40,9 @@ const printRisks = async (
       const { reason, steps } = describeRisks([risk])
       return { ...risk, reason, steps, advice: formatSteps(steps) }
     })
-    out.print(JSON.stringify({ hosts, outages, risks: described, impacts, backups }, null, 2))
+    out.print(
+      JSON.stringify({ hosts, outages, risks: described, impacts, copies, backups }, null, 2),
+    )
   } else if (hosts < 2)
     out.line(
       `all services stop with the only host; to add another: ${commandPrefix(context)} host add`,
@@ -41,7 +54,9 @@ const printRisks = async (
     if (impacts.length > 0) out.line('in the worst case of each service:')
     for (const each of impacts) out.line(`  ${describeImpact(each)}`)
   }
-  if (!json) for (const each of backups) out.line(describeBackupAge(each, context))
+  if (json) return
+  for (const each of copies) out.line(describeCopiesState(each))
+  for (const each of backups) out.line(describeBackupAge(each, context))
 }
 
 type BackupAge = { project: string; last_good?: string | undefined }
@@ -73,7 +88,7 @@ export const whatIf = defineCommand<WhatIfCommandOptions>({
       const backups = (before.jobs ?? []).flatMap(({ project, backup }) =>
         backup ? { project, last_good: backup.last_good } : [],
       )
-      await printRisks(host, { outages, backups }, json, context)
+      await printRisks(host, { outages, copies: listCopiesStates(before), backups }, json, context)
       return 0
     }
     const after = await host.hosts({ without: kill.join() })
