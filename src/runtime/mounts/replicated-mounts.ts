@@ -4,13 +4,18 @@ import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 
 const FUSE = { PathOnHost: '/dev/fuse', PathInContainer: '/dev/fuse', CgroupPermissions: 'rwm' }
 
+export const toMountAccess = (volume: string): HostConfig => ({
+  Binds: [`${mountFolder(volume)}:/share:rshared`],
+  Devices: [FUSE],
+})
+
 /** Connects the service that mounts a replicated volume, and its users, through a folder of the host. */
 export const withReplicatedMounts = (
   host: HostConfig,
   spec: Pick<ServiceSpec, 'container' | 'replicated'>,
 ): HostConfig => {
   const own = mountedVolume(spec)
-  if (own) return { ...host, Binds: [`${mountFolder(own)}:/share:rshared`], Devices: [FUSE] }
+  if (own) return { ...host, ...toMountAccess(own) }
   const { replicated } = spec
   if (!replicated) return host
   // Unlike one of `Binds`, such a mount fails if its folder is missing.

@@ -46,8 +46,18 @@ describe('a replicated volume through the life of a cluster', { skip: noLab() },
     await app.serfnode('down', 'writer')
   })
 
-  test('with three hosts, up gives it three copies with all files', async () => {
+  test('a host that could not mount it is refused before anything stops', async () => {
     await app.serfnode('host', 'add', h2.address, h3.address)
+    await h3.exec(['mount', '--make-private', '/run'])
+    const { code, output } = await app.trySerfnode('up')
+    assert.notEqual(code, 0)
+    const [, remedy = ''] =
+      /h3 cannot mount .*repeat the command:\s+(.*?)$/ms.exec(output) ?? assert.fail(output)
+    assert.deepEqual([await findWeb(), await volumesOn(h1)], [[h1], 'shop_files'])
+    await h3.exec(['sh', '-c', remedy])
+  })
+
+  test('with three hosts, up gives it three copies with all files', async () => {
     assert.match(
       await app.serfnode('what-if'),
       /replicated: true.*shop\/web: down until you act; loses its data/s,

@@ -31,9 +31,9 @@ const dockerdCommand = (engine: LabEngine): string[] => {
     const text = 'the newest engine is not set up: declare needs=newest-engine in the test file'
     throw new LabError('program_missing', text)
   }
-  // Only the engine gets the other /usr. It does not see what is mounted on its host later.
+  // Only the engine gets the other /usr. Of what is mounted on its host later, it sees only that below /run.
   const script = 'mount --bind "$0" /usr && exec dockerd --feature containerd-snapshotter=true "$@"'
-  return ['unshare', '--mount', 'sh', '-c', script, NEWEST_ENGINE_USR]
+  return ['unshare', '--mount', '--propagation', 'unchanged', 'sh', '-c', script, NEWEST_ENGINE_USR]
 }
 
 /** Starts dockerd under the host's PID 1, with its log in the host's folder. */

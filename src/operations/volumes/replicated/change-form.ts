@@ -28,6 +28,7 @@ import { forgetVolumes } from '../forget-volumes.ts'
 import { type HostAccess, openHostAccess, type VolumeCluster } from '../host-access.ts'
 import type { FormChange } from './plan-replication.ts'
 import { refuseLocalDatabase } from './refuse-local-database.ts'
+import { refuseUnfitHost } from './refuse-unfit-host.ts'
 import { prepareRelease } from './release-copy.ts'
 
 type Adoption = FormChange & { type: 'adopt' }
@@ -98,6 +99,8 @@ const prepareAdoption = async (
   const hosts = await Promise.all(
     cluster.placement.hosts.map(({ id }) => openHostAccess(cluster, id)),
   )
+  const used = hosts.filter((_, at) => cluster.placement.hosts[at]?.state === 'up')
+  await Promise.all(used.map((each) => refuseUnfitHost(each, volume, context.signal)))
   // An interrupted command has left the first copy, or a plain volume that no host has reported yet.
   const findOn = async (name: string) => {
     for (const each of hosts) if (await inspectVolumeIfExists(each.docker, name)) return each
