@@ -37,11 +37,12 @@ describe('a replicated volume with a copy on a Debian 13 under QEMU', { skip: no
 
   before(async () => {
     await buildVolumeApp()
-    lab = await openLab({ hosts: 2, images: [IMAGE, VOLUME_APP] })
+    const images = [IMAGE, VOLUME_APP]
+    lab = await openLab({ hosts: 2, images })
     const host = lab.host('h1')
     h1 = { ...host, tryExec: (line) => host.tryExec(line, { timeoutMs: 2 * VM_PATIENCE_MS }) }
     const ssh = await openSsh(lab)
-    vm = await addVm(lab, ssh, h1.address)
+    vm = await addVm(lab, ssh, h1.address, images)
     await installSshKey(h1, ssh)
     await h1.docker('tag', VOLUME_APP, 'debian:trixie-slim')
     await h1.write(`${RECORDS}/host`, 'h1')

@@ -1,15 +1,18 @@
 import { join } from 'node:path'
 import { VM_FILES } from '../../../scripts/setup/vm.ts'
-import { IMAGE } from '../images.ts'
 import { fillData, prepareStore } from '../lab/image-store.ts'
 import { labNames } from '../lab/names.ts'
 import { runLocally } from '../lab/programs.ts'
 
-/** Creates the disks of a VM. Its engine has the image already, because loading it is slow under emulation. */
-export const createDisks = async (labId: string, name: string): Promise<string[]> => {
+/** Creates the disks of a VM. Its engine has `preloaded` already, because loading images is slow under emulation. */
+export const createDisks = async (
+  labId: string,
+  name: string,
+  preloaded: readonly string[],
+): Promise<string[]> => {
   const lab = labNames(labId)
   const [images, dockerDisk] = [join(lab.data, name), join(lab.data, `${name}-docker`)]
-  await fillData(images, await prepareStore([IMAGE], { ...lab, engine: 'installed' }))
+  await fillData(images, await prepareStore(preloaded, { ...lab, engine: 'installed' }))
   const format = ['-q', '-t', 'ext4', '-E', 'lazy_itable_init=0', '-d', images, dockerDisk, '4G']
   await runLocally('mke2fs', format, { timeoutMs: 300_000 })
   return Promise.all(

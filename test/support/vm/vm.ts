@@ -6,6 +6,7 @@ import type { ProcessResult } from '../../../scripts/setup/run.ts'
 import { SSH } from '../../../scripts/setup/ssh.ts'
 import { VM_FILES } from '../../../scripts/setup/vm.ts'
 import { eventually, PATIENCE_MS } from '../eventually.ts'
+import { IMAGE } from '../images.ts'
 import { LabError } from '../lab/errors.ts'
 import type { Lab } from '../lab/lab.ts'
 import { GATEWAY, labNames, SUBNET } from '../lab/names.ts'
@@ -60,13 +61,18 @@ Gateway=${GATEWAY}
 DNS=${nameServer}
 `
 
-/** Adds a VM that is switched off, and its key to the known hosts. Declare `needs=vm`. */
-export const addVm = async (lab: Lab, ssh: SshAccess, nameServer: string): Promise<Vm> => {
+/** Adds a VM that is switched off, and its key to the known hosts. `images` are those of the lab. Declare `needs=vm`. */
+export const addVm = async (
+  lab: Lab,
+  ssh: SshAccess,
+  nameServer: string,
+  images = [IMAGE],
+): Promise<Vm> => {
   const names = labNames(lab.id)
   const folder = join(names.folder, NAME)
   const consoleLog = join(folder, 'console.log')
   await mkdir(folder)
-  const disks = await createDisks(lab.id, NAME)
+  const disks = await createDisks(lab.id, NAME, images)
   await appendFile(ssh.knownHosts, `${ADDRESS} ${await readFile(join(VM_FILES, 'host-key.pub'))}`)
   await ipOnSwitch(names.switchFolder, [
     `tuntap add ${NAME} mode tap`,
