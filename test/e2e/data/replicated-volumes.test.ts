@@ -114,6 +114,7 @@ for _ in range(10):
       'pragma journal_mode=wal; create table t (n)',
     )
     assert.match(wal.output, /disk I\/O error/)
+    await inWeb('rm /files/wal*')
   })
 
   test('a one-off container has the files', async () => {
