@@ -54,6 +54,7 @@ describe('a replicated volume with a copy on a Debian 13 under QEMU', { skip: no
     const project = { services, volumes: { files: REPLICATED } }
     await Promise.all([vm.boot(), up(h1, project)])
     printOnFailure(() => run(h1, 'ps'))
+    printOnFailure(() => vm.shell('docker ps -a; docker logs --tail 30 serfnode-host 2>&1'))
     await run(h1, 'host', 'add', lab.host('h2').address, vm.address, '--timeout', '10m', '--yes')
     await up(h1, project)
     await untilWhole()
