@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { planReplication } from '../../../src/operations/volumes/replicated/plan-replication.ts'
-import { loadProject } from '../../spec/compose/load-project.ts'
-import { firstRefusal, listWarnings } from '../up/verdicts.ts'
+import { planReplication } from '../../../../src/operations/volumes/replicated/plan-replication.ts'
+import { loadProject } from '../../../spec/compose/load-project.ts'
+import { firstRefusal, listWarnings } from '../../up/verdicts.ts'
 
 const KEY = { 'x-serfnode': { replicated: true } }
 const toHosts = (...states: string[]) =>
@@ -77,6 +77,18 @@ describe('a plain volume with the key', () => {
     assert.deepEqual([summary, change.host, said], ['all-hosts, adopt web', 'h2', ''])
   })
 
+  test('gets them whether it is in use, or another volume is lost', async () => {
+    const volumes = [
+      { name: 'shop_files', host: 'h1', state: 'used' },
+      { name: 'shop_other', host: 'h1', state: 'lost' },
+    ]
+    assert.equal((await plan({ volumes })).summary, 'all-hosts, adopt')
+  })
+
+  test('is left alone without the key', async () => {
+    assert.equal((await plan({ key: {} })).summary, 'plain')
+  })
+
   test('is mounted on one host unless a user has company', async () => {
     assert.equal((await plan({ web: {} })).summary, 'one-host, adopt')
     for (const web of [
@@ -111,11 +123,10 @@ describe('a plain volume with the key', () => {
   })
 
   test('is refused to a global service on two hosts, whose files would differ', async () => {
-    const { isRefused } = await plan({
-      web: { deploy: { mode: 'global' } },
-      hosts: toHosts('up', 'up'),
-    })
-    assert.equal(isRefused, true)
+    const facts = { web: { deploy: { mode: 'global' } }, hosts: toHosts('up', 'up') }
+    assert.equal((await plan(facts)).isRefused, true)
+    for (const other of [{ selected: [] }, { hosts: toHosts('up') }])
+      assert.equal((await plan({ ...facts, ...other })).isRefused, false)
   })
 })
 
@@ -133,6 +144,8 @@ describe('a volume whose files an interrupted up has moved into the first copy',
       { hosts: toHosts('up', 'up', 'gone') },
       { mayChange: false },
       { mayChange: false, key: {} },
+      { mayChange: false, selected: [] },
+      { deployed: { worker: PLAIN_USER } },
     ])
       assert.equal((await plan({ begun, ...facts })).isRefused, true)
     assert.equal((await plan({ begun, selected: [] })).isRefused, false)
@@ -156,6 +169,16 @@ describe('a volume with copies', () => {
       (await plan({ ...REPLICATED, volumes: toCopies('h1', 'old', 'older') })).summary,
       'all-hosts',
     )
+  })
+
+  test('is mounted as before by a single user, and as wanted after down', async () => {
+    for (const deployed of [{ ...DEPLOYED, 'files-mount': toMount(false) }, {}])
+      assert.equal((await plan({ ...REPLICATED, web: {}, deployed })).summary, 'one-host')
+  })
+
+  test('becomes plain while a host without a copy is away', async () => {
+    const hosts = toHosts('up', 'up', 'up', 'gone')
+    assert.equal((await plan({ ...REPLICATED, key: {}, hosts })).isRefused, false)
   })
 
   test('is mounted anew when its users lose their company', async () => {
