@@ -27,13 +27,8 @@ describe('a replicated volume with a copy on a Debian 13 under QEMU', { skip: no
 
   const until = <T>(probe: () => Promise<T>) =>
     eventually(probe, { within: VM_PATIENCE_MS, every: 3_000 })
-  const untilWhole = () =>
-    until(async () =>
-      assert.equal((await run(h1, 'volume', 'ls')).match(/3 of 3 copies whole/g)?.length, 3),
-    )
   const listIds = () => readWrites(lab, ['h1']).map(({ id }) => id)
-  const inVm = (service: string, command: string) =>
-    vm.shell(`docker exec $(docker ps -qf name=shop-${service}-) sh -c '${command}'`)
+  const findOnH1 = (service: string) => h1.docker('ps', '-qf', `name=shop-${service}-[0-9]`)
 
   before(async () => {
     await buildVolumeApp()
@@ -47,35 +42,42 @@ describe('a replicated volume with a copy on a Debian 13 under QEMU', { skip: no
     await h1.docker('tag', VOLUME_APP, 'debian:trixie-slim')
     await h1.write(`${RECORDS}/host`, 'h1')
     await h1.exec(['install', '-m', '666', '/dev/null', `${RECORDS}/writes`])
-    const services = {
-      writer: { ...WRITER, deploy: { placement: { constraints: ['node.hostname == h1'] } } },
-      reader: { ...WRITER, command: ['sleep', 'infinity'], volumes: ['files:/files'] },
-    }
-    const project = { services, volumes: { files: REPLICATED } }
+    const reader = { ...WRITER, command: ['sleep', 'infinity'], volumes: ['files:/files'] }
+    const project = { services: { reader }, volumes: { files: REPLICATED } }
     await Promise.all([vm.boot(), up(h1, project)])
     printOnFailure(() => run(h1, 'ps'))
     printOnFailure(() => vm.shell('docker ps -a; docker logs --tail 30 serfnode-host 2>&1'))
     await run(h1, 'host', 'add', lab.host('h2').address, vm.address, '--timeout', '10m', '--yes')
     await up(h1, project)
-    await untilWhole()
+    await until(async () => assert.doesNotMatch(await run(h1, 'ps'), /of 3 copies whole/))
   })
   after(() => lab?.close())
 
   test('is read there by an app that AppArmor confines', async () => {
     assert.equal(
-      await inVm('reader', 'cat /files/seed /proc/self/attr/current'),
+      await vm.shell('docker exec shop-reader-1 cat /files/seed /proc/self/attr/current'),
       'of the image\ndocker-default (enforce)',
     )
   })
 
-  test('has every acknowledged file on that disk after a power cut', async () => {
-    const count = listIds().length
-    await cutPowerAfter(vm, () => until(async () => assert.ok(listIds().length > count + 30)))
-    const ids = listIds()
-    await untilWhole()
-    assert.equal(
-      await inVm('files-copy', `echo ${ids.join(' ')} | files check /store/brick/data`),
-      '',
+  test('has every acknowledged file on that disk after a power cut, without a repair', async () => {
+    // From here on, the VM has the second copy of each write.
+    await lab.kill('h2')
+    const mounts = ['--volumes-from', await findOnH1('reader'), '-v', `${RECORDS}:/records`]
+    const copy = await findOnH1('files-copy')
+    await cutPowerAfter(vm, async () => {
+      await h1.docker('run', '-d', ...mounts, VOLUME_APP, 'files', 'write')
+      await until(async () => assert.ok(listIds().length > 30))
+      await h1.docker('pause', copy)
+    })
+    const input = await vm.shell(
+      'cd /var/lib/docker/volumes/shop_files.copy.?/_data/brick/data; tar -c h1-* | base64',
     )
+    assert.equal(await h1.docker('inspect', '-f', '{{.State.Status}}', copy), 'paused')
+    const check = `base64 -d | tar -xC /tmp; echo ${listIds().join(' ')} | files check /tmp`
+    const missing = await h1.exec(['docker', 'run', '-i', VOLUME_APP, 'sh', '-ec', check], {
+      input,
+    })
+    assert.equal(missing.trim(), '')
   })
 })
