@@ -49,7 +49,7 @@ describe('a replicated volume with a copy on a Debian 13 under QEMU', { skip: no
     printOnFailure(() => vm.shell('docker ps -a; docker logs --tail 30 serfnode-host 2>&1'))
     await run(h1, 'host', 'add', lab.host('h2').address, vm.address, '--timeout', '10m', '--yes')
     await up(h1, project)
-    await until(async () => assert.doesNotMatch(await run(h1, 'ps'), /of 3 copies whole/))
+    await until(async () => assert.match(await run(h1, 'ps'), /files-copy.* running .* vm /))
   })
   after(() => lab?.close())
 
