@@ -53,6 +53,8 @@ describe('x-serfnode.replicated', () => {
     [/remove standby/, { web: USER }, { 'x-serfnode': { replicated: true, standby: '5m' } }],
     [/remove external/, { web: USER }, { ...KEY, external: true }],
     [/driver_opts/, { web: USER }, { ...KEY, driver_opts: { type: 'tmpfs' } }],
+    [/write it below x-serfnode/, { web: USER }, { replicated: true }],
+    [/write it at the volume/, { web: { ...USER, ...KEY } }, {}],
     [/members/, { web: { ...USER, 'x-serfnode': { members: true } } }],
     [
       /subpath/,

@@ -21,6 +21,7 @@ import { hookImages, mainImage, mountedImages } from '../images/service-images.t
 import { needsResume } from '../lifecycle/resume-replicas.ts'
 import { describeMountChanges } from '../mounts/judge-mounts.ts'
 import { listTakenOver } from '../take-over/check-take-over.ts'
+import { listReplaced } from '../volumes/replicated/with-replication.ts'
 import type { ObservedUp } from './observe.ts'
 import { findOrphans, ignoresOrphans } from './orphans.ts'
 
@@ -51,6 +52,7 @@ export const listChanges = (up: ObservedUp): UpChanges => {
   const preview = up.preview ?? previewWithoutNode(up)
   const orphans = ignoresOrphans(project, options) ? [] : findOrphans(project, deployed)
   const awaitingImage = options.recreate === false ? [] : findUsers(project, specs, images)
+  const removed = [...up.removed, ...listReplaced(up)]
   const renewed = up.renewal.removed
   const services = toServicePlans(preview.services, { specs, deployed, awaitingImage, renewed })
   const nextSettings = [...listProjectSettings(settings), ...(preview.settings ?? [])]
@@ -64,7 +66,7 @@ export const listChanges = (up: ObservedUp): UpChanges => {
     networks: findNewNetworks(services, up),
     volumes: preview.volumes,
     services,
-    orphans: orphans.map((name) => ({ name, is_removed: up.removed.includes(name) })),
+    orphans: orphans.map((name) => ({ name, is_removed: removed.includes(name) })),
     settings: preview.deployed ? findSettingChanges(preview.deployed.settings, nextSettings) : [],
     ...(mountWarnings.length > 0 && { mount_warnings: mountWarnings }),
   }

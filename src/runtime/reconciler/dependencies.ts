@@ -42,7 +42,8 @@ const describeUnmet = (
     if (dependency.type === 'external') return dependency.description
     return dependency.type === 'task' ? (describeUnmetCondition(dependency, input) ?? []) : []
   })
-  if (unmet.length > 0) return [...new Set(unmet)]
+  if (unmet.length > 0)
+    return [...new Set(unmet)].filter((each) => !unmet.includes(`${each} to be healthy`))
   const isOrdered = dependencies.some(({ type }) => type === 'start-order')
   return isOrdered && startingBefore !== undefined ? [`child ${startingBefore}`] : []
 }

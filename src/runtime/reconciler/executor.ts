@@ -27,7 +27,7 @@ const EVENT_LAG_MS = 2000
 const REMOVE_RETRY_MS = 5000
 
 const UNHEALTHY_REASON = 'restarted because it was unhealthy'
-const NAMESPACE_REASON = 'the container whose namespace it joins has stopped'
+const NAMESPACE_REASON = 'the container whose namespace or mount it uses has stopped'
 
 export type StepExecutor = {
   /** Starts the step, unless one is already running for the same task or container. */

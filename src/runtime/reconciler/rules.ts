@@ -188,7 +188,7 @@ const awaitDependencies = (
 
 const awaitOwners = ({ namespaceLoss }: RuleContext): TaskDecision | undefined =>
   namespaceLoss === 'gone'
-    ? { state: 'waiting', waitingFor: ['the container whose namespace it joins'] }
+    ? { state: 'waiting', waitingFor: ['the container whose namespace or mount it uses'] }
     : undefined
 
 const awaitBackoff = (until: number, now: number): TaskDecision | undefined =>

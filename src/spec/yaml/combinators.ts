@@ -22,11 +22,14 @@ export const transform = <T, R>(
 })
 
 /** A map with these keys, and any that start with `x-`. Undefined if a required one is invalid. */
-export const fieldsOf = <T extends object>(fields: FieldSpecs<T>): ValueParser<T> => ({
+export const fieldsOf = <T extends object>(
+  fields: FieldSpecs<T>,
+  hints: Readonly<Record<string, string>> = {},
+): ValueParser<T> => ({
   expected: 'a map',
   schema: fieldsSchema(fields, true),
   read: (value) => {
-    const parsed = readFields<T>(value, fields, { extensions: true })
+    const parsed = readFields<T>(value, fields, { hints, extensions: true })
     const names = Object.keys(fields) as (keyof T)[]
     const isComplete = names.every((name) => !fields[name].required || parsed?.[name] !== undefined)
     return isComplete ? (parsed as T | undefined) : undefined

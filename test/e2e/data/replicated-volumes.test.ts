@@ -160,8 +160,20 @@ for _ in range(10):
     assert.doesNotMatch(await inWeb('ls /files'), /later/)
   })
 
+  test('its export is that of a plain volume, and is imported between down and up', async () => {
+    await app.serfnode('volume', 'export', 'shop_files', '-o', '/srv/files.tar')
+    assert.match(await app.laptop.exec(['tar', '-tf', '/srv/files.tar']), /^\.\/twin$/m)
+    await inWeb('touch /files/later')
+    await app.serfnode('down')
+    await app.serfnode('volume', 'import', 'shop_files', '/srv/files.tar', '--yes')
+    await app.serfnode('up')
+    for (const host of await findWeb()) await app.assertReadable(host, 'web')
+    assert.doesNotMatch(await inWeb('ls /files'), /later/)
+  })
+
   test('without the key it is a plain volume again, and gains the key in place', async () => {
     await app.writeProject({ web: WEB }, { files: {} })
+    assert.doesNotMatch(await app.serfnode('up', '--dry-run'), /--remove-orphans/)
     await app.serfnode('up', '--remove-orphans')
     const [host, other] = await findWeb()
     assert.equal(other, undefined)

@@ -1,11 +1,13 @@
 import { CommandError } from '../../../lib/command-error.ts'
 import { toServiceKey } from '../../../lib/replica-key.ts'
 import { writeOutput } from '../../../lib/write-output.ts'
+import { parseReplicaCopy } from '../../../spec/service/replicated-volumes.ts'
 import { currentProjectName } from '../../containers/replicas.ts'
 import type { OperationContext, StreamingContext } from '../../context.ts'
 import { openVolumeCluster } from '../host-access.ts'
 import { listClusterVolumes, matchVolumes, requireVolume } from '../volume-listing.ts'
 import { withProgress } from './archive-files.ts'
+import { exportReplicated, refuseReplicaCopy } from './export-replicated.ts'
 import { exportSets } from './export-sets.ts'
 import { exportVolume } from './export-volume.ts'
 import type { ExportRequest } from './require-omissions.ts'
@@ -33,10 +35,13 @@ export const exportArchive = async (
 
 const chooseArchive = async (request: ExportRequest, context: OperationContext) => {
   const { name, on } = request
+  refuseReplicaCopy(name, 'export')
   const cluster = await openVolumeCluster(context)
+  const { volumes = [] } = cluster.placement
+  if (volumes.some((each) => parseReplicaCopy(each.name)?.volume === name))
+    return exportReplicated(cluster, name, context)
   if (on !== undefined || matchVolumes(cluster, await listClusterVolumes(cluster), name).length > 0)
     return exportVolume(cluster, await requireVolume(cluster, name, on), context)
-  const { volumes = [] } = cluster.placement
   const known = [
     ...volumes.map(({ project, service }) => toServiceKey(project, service)),
     ...(await cluster.local.services()).map((each) => toServiceKey(each.project, each.name)),

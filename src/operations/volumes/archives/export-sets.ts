@@ -6,6 +6,7 @@ import { CommandError } from '../../../lib/command-error.ts'
 import { isInProject, projectOfKey, toServiceKey } from '../../../lib/replica-key.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
 import { isPlainVolume } from '../../../runtime/volumes/copies/copy-volumes.ts'
+import { parseReplicaCopy } from '../../../spec/service/replicated-volumes.ts'
 import type {
   Omission,
   SetVolume,
@@ -15,6 +16,7 @@ import type {
 } from '../../../spec/service/volume-sets.ts'
 import type { OperationContext } from '../../context.ts'
 import { type HostAccess, openHostAccess, type VolumeCluster } from '../host-access.ts'
+import { unmountedError } from './export-replicated.ts'
 import {
   ARCHIVE_VERSION,
   type ArchivedSet,
@@ -39,6 +41,11 @@ export const exportSets = async (
   const { sets, omitted, unsaved, sources } = await inspectSets(cluster, services, isWhole)
   if (sets.length > 0) requireOmissions(unsaved, request, context)
   warnOfOmissions(omitted, context)
+  const copy = cluster.placement.volumes?.find(
+    (each) => each.project === project && parseReplicaCopy(each.name),
+  )
+  if (sets.length === 0 && copy && isWhole)
+    throw unmountedError(parseReplicaCopy(copy.name)?.volume ?? '')
   if (sets.length === 0)
     throw new CommandError('not-found', `there is no volume to export in ${services.join(', ')}`, {
       hint: [{ text: 'to list the volumes', command: 'serfnode volume ls' }],

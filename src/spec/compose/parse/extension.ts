@@ -68,7 +68,10 @@ export const serviceExtension = (context: ParseContext): ValueParser<ServiceExte
       backup: serviceBackup,
       databases,
     },
-    { keepsEmpty: ['backup', 'reachable_from'] },
+    {
+      keepsEmpty: ['backup', 'reachable_from'],
+      hints: { replicated: 'write it at the volume, below the top-level key volumes' },
+    },
   )
 
 export const projectExtension = (context: ParseContext): ValueParser<ProjectExtension> =>

@@ -70,7 +70,7 @@ const network = struct<Written<ComposeNetwork>>(
 const volume = transform(
   struct<Written<ComposeVolume>>(
     { ...common, ...driver, 'x-serfnode': volumeExtension },
-    { keepsEmpty: ['external'] },
+    { keepsEmpty: ['external'], hints: { replicated: 'write it below x-serfnode' } },
   ),
   (parsed, at) => {
     const extra = Object.keys(parsed).find(

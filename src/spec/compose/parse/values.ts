@@ -25,18 +25,20 @@ type StructOptions<T> = {
   required?: readonly (keyof T)[]
   /** The keys whose value means something even if it is `false`, `[]` or `{}`. */
   keepsEmpty?: readonly (keyof T)[]
+  /** By unknown key: what to write instead. */
+  hints?: Readonly<Record<string, string>>
 }
 
 /** A map with these keys. Keys with an empty value are dropped. */
 export const struct = <T extends object>(
   parsers: Parsers<T>,
-  { required = [], keepsEmpty = [] }: StructOptions<T> = {},
+  { required = [], keepsEmpty = [], hints }: StructOptions<T> = {},
 ): ValueParser<T> => {
   const fields = Object.entries(parsers).map(([name, parser]) => [
     name,
     { parser, description: '', required: required.includes(name as keyof T) },
   ])
-  return transform(fieldsOf(Object.fromEntries(fields) as FieldSpecs<T>), (parsed) =>
+  return transform(fieldsOf(Object.fromEntries(fields) as FieldSpecs<T>, hints), (parsed) =>
     dropEmpty(parsed, [...required, ...keepsEmpty]),
   )
 }
