@@ -15,7 +15,10 @@ const BEHIND = [copy('h1'), copy('h2', false), copy('h3')]
 
 describe('the replacement of a router', () => {
   /** The last answer is repeated. Returns how often the cluster was asked. */
-  const wait = async (answers: object[][], { hosts = HOSTS, ...times } = {}): Promise<number> => {
+  const wait = async (
+    answers: object[][],
+    { hosts = HOSTS, ...times }: Record<string, unknown> = {},
+  ): Promise<number> => {
     let asked = 0
     const gateway = { hosts: async () => ({ hosts, replicas: answers[asked++] ?? answers.at(-1) }) }
     const context = {
