@@ -49,7 +49,7 @@ describe('the mounts of two replicated volumes', () => {
   }
   const without = (view: ClusterView, host: string): ClusterView => ({
     ...view,
-    liveness: new Map([...view.liveness, [host, 'missing']]),
+    liveness: new Map([...view.liveness, [host, 'down']]),
   })
   const waits = (view: ClusterView) =>
     areUsersRestarting(view.slots.filter(isOf('files-mount')), view)
