@@ -36,6 +36,8 @@ const CAUSES = {
     /(invalid mount config|mkdir|statfs).*(not a directory|permission denied)|mounts denied/i,
   'duplicate-mount': /duplicate mount point/i,
   'mount-below-link': /path escapes from parent/,
+  'mount-not-shared': /not a shared mount/,
+  'no-fuse-device': /\/dev\/fuse/,
   'being-removed': /removal .* already in progress/,
   'logs-unreadable': /does not support reading|cannot read logs/,
 

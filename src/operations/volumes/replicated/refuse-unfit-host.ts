@@ -1,13 +1,14 @@
+import { hasCause } from '../../../drivers/docker/causes.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { describeError } from '../../../lib/errors.ts'
 import { runAttachedHelper } from '../../../runtime/attached-helper.ts'
 import { toMountAccess } from '../../../runtime/mounts/replicated-mounts.ts'
 import type { VolumeEngine } from '../../../runtime/volumes/copies/copy-volumes.ts'
 
-const REMEDIES: readonly [RegExp, string][] = [
-  [/not a shared mount/, 'mount --make-shared /run'],
-  [/\/dev\/fuse/, 'modprobe fuse'],
-]
+const REMEDIES = [
+  ['mount-not-shared', 'mount --make-shared /run'],
+  ['no-fuse-device', 'modprobe fuse'],
+] as const
 
 /** Starts a container with what the mount needs. Otherwise the users would be stopped for a volume that they cannot get. */
 export const refuseUnfitHost = async (
@@ -19,12 +20,11 @@ export const refuseUnfitHost = async (
   try {
     await runAttachedHelper(docker, probe, signal)
   } catch (error) {
-    const reason = describeError(error)
-    const [, remedy] = REMEDIES.find(([pattern]) => pattern.test(reason)) ?? []
+    const [, remedy] = REMEDIES.find(([cause]) => hasCause(error, cause)) ?? []
     if (!remedy) throw error
     throw new CommandError(
       'conflict',
-      `${name} cannot mount the replicated volume ${volume}: ${reason}`,
+      `${name} cannot mount the replicated volume ${volume}: ${describeError(error)}`,
       {
         hint: `nothing was stopped; let ${name} run this as root, now and at each boot, and repeat the command: ${remedy}`,
       },
