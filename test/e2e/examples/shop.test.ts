@@ -107,8 +107,9 @@ describe('the shop on three servers with a firewall, two interfaces and the newe
   })
 
   test('its database goes into the PostgreSQL recipe as the guide says, and its pictures get three copies', async () => {
+    // The old service stored pictures for its own user alone. Now web writes them, and nginx reads them.
     await shell(`serfnode down backup
-      serfnode exec -T uploads chown -R nobody /uploads
+      serfnode exec -T uploads sh -c 'chown -R nobody /uploads && chmod -R a+r /uploads'
       cp -a ../today/. .; serfnode init --recipe postgres
       serfnode compose build
       serfnode up etcd`)
