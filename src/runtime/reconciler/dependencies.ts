@@ -42,8 +42,7 @@ const describeUnmet = (
     if (dependency.type === 'external') return dependency.description
     return dependency.type === 'task' ? (describeUnmetCondition(dependency, input) ?? []) : []
   })
-  if (unmet.length > 0)
-    return [...new Set(unmet)].filter((each) => !unmet.includes(`${each} to be healthy`))
+  if (unmet.length > 0) return [...new Set(unmet)]
   const isOrdered = dependencies.some(({ type }) => type === 'start-order')
   return isOrdered && startingBefore !== undefined ? [`child ${startingBefore}`] : []
 }

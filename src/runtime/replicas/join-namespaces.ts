@@ -48,9 +48,13 @@ export const joinNamespaces = (task: Task, replica: Replica, context = NO_OWNERS
   const awaited = names.filter(
     (name) => task.desiredState !== 'created' || !owners.has(name) || isMount(replica.spec, name),
   )
+  const unmet = awaited.filter((name) => !isUsable(replica.spec, name, owners.get(name), context))
   const dependencies = [
-    ...task.dependencies,
-    ...awaited.flatMap((name) => awaitOwner(replica.spec, name, owners.get(name), context)),
+    // The scheduler waits for the same services, on any host.
+    ...task.dependencies.filter(
+      (each) => each.type !== 'external' || !unmet.includes(each.description),
+    ),
+    ...unmet.map((name) => awaitOwner(replica.spec, name)),
   ]
   if (owners.size < names.length) return { ...task, dependencies, joins: [], desired: undefined }
   const ids = new Map([...owners].map(([name, { id }]) => [name, id]))
@@ -115,18 +119,23 @@ const findOwners = (
   )
 }
 
-/** `depends_on` applies to every start: a VPN that has just started has no firewall yet. */
-const awaitOwner = (
+const needsHealth = (spec: ServiceSpec, name: string): boolean =>
+  isMount(spec, name) ||
+  spec.needs.some(({ service, condition }) => service === name && condition === 'service_healthy')
+
+const isUsable = (
   spec: ServiceSpec,
   name: string,
   container: ObservedContainer | undefined,
-  context: OwnerContext,
-): TaskDependency[] => {
-  const needsHealth =
-    isMount(spec, name) ||
-    spec.needs.some(({ service, condition }) => service === name && condition === 'service_healthy')
-  const isMet = needsHealth ? context.isReady : context.hasStarted
-  if (container && hasNamespaces(container) && isMet(container)) return []
-  const description = needsHealth ? `${name} to be healthy` : name
-  return [{ type: 'external', description, blocks: 'every-start' }]
-}
+  { isReady, hasStarted }: OwnerContext,
+): boolean =>
+  container !== undefined &&
+  hasNamespaces(container) &&
+  (needsHealth(spec, name) ? isReady : hasStarted)(container)
+
+/** `depends_on` applies to every start: a VPN that has just started has no firewall yet. */
+const awaitOwner = (spec: ServiceSpec, name: string): TaskDependency => ({
+  type: 'external',
+  description: needsHealth(spec, name) ? `${name} to be healthy` : name,
+  blocks: 'every-start',
+})

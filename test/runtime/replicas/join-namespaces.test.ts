@@ -26,6 +26,7 @@ const planFor = (
   specs: Record<string, ServiceSpec>,
   containers: ObservedContainer[],
   isHealthy = true,
+  assignments = {},
 ) => {
   const replicas = Object.entries(specs).map(
     ([service, spec]): Replica => ({
@@ -38,7 +39,7 @@ const planFor = (
     }),
   )
   const context = {
-    assignments: {},
+    assignments,
     fetching: new Map(),
     images: new Map(),
     takenNames: new Set<string>(),
@@ -138,6 +139,12 @@ describe('a replica with a replicated volume', () => {
   test('gets no container until the mount on its host is healthy', () => {
     assert.deepEqual(steps({ vpn, web }, [of('vpn')], false), [])
     assert.deepEqual(steps({ vpn, web }, [of('vpn')]), ['create web'])
+  })
+
+  test('names the mount once, if the scheduler waits for it too', () => {
+    const assignments = { shop: { services: { web: { waitingFor: { 1: ['db', 'vpn'] } } } } }
+    const { decision } = planFor({ web }, [], false, assignments).tasks[0]!
+    assert.deepEqual(decision.waitingFor, ['db', 'vpn to be healthy'])
   })
 
   test('is stopped when the mount has restarted, and not while that only lacks its copies', () => {
