@@ -21,7 +21,6 @@ import { hookImages, mainImage, mountedImages } from '../images/service-images.t
 import { needsResume } from '../lifecycle/resume-replicas.ts'
 import { describeMountChanges } from '../mounts/judge-mounts.ts'
 import { listTakenOver } from '../take-over/check-take-over.ts'
-import { listReplaced } from '../volumes/replicated/with-replication.ts'
 import type { ObservedUp } from './observe.ts'
 import { findOrphans, ignoresOrphans } from './orphans.ts'
 
@@ -52,7 +51,7 @@ export const listChanges = (up: ObservedUp): UpChanges => {
   const preview = up.preview ?? previewWithoutNode(up)
   const orphans = ignoresOrphans(project, options) ? [] : findOrphans(project, deployed)
   const awaitingImage = options.recreate === false ? [] : findUsers(project, specs, images)
-  const removed = [...up.removed, ...listReplaced(up)]
+  const removed = up.ended
   const renewed = up.renewal.removed
   const services = toServicePlans(preview.services, { specs, deployed, awaitingImage, renewed })
   const nextSettings = [...listProjectSettings(settings), ...(preview.settings ?? [])]

@@ -179,6 +179,8 @@ export type ObservedUp = Omit<AgreedCluster, 'settings'> &
     renewal: Renewal
     /** The orphans that `up` removes. */
     removed: readonly string[]
+    /** Those, and the services that end before a volume changes its form. */
+    ended: readonly string[]
   }
 
 type Previewed = {
@@ -216,13 +218,11 @@ export const observeDeploy = async (
   const specs = toStoredSpecs(specSources, mounts.plans)
   const { ingress, problems } = toIngressRequest(before, specs)
   const settings = { ...before.settings, ingress }
-  const up = { ...before, cluster, specs, settings, removed }
+  const ended = [...removed, ...listReplaced(before)]
+  const up = { ...before, cluster, specs, settings, removed, ended }
   const routing = await observeRoutes(up, problems, host)
   const renewal = await observeRenewal(up, host)
-  const previewed = await observePreview(
-    { ...up, renewal, removed: [...removed, ...listReplaced(before)] },
-    connection,
-  )
+  const previewed = await observePreview({ ...up, renewal }, connection)
   const open = (previewed.preview?.services ?? []).filter(
     ({ name, callers }) => callers && !findCallers(project, name),
   )
@@ -250,11 +250,11 @@ export const observeDeploy = async (
 
 type PreviewRequest = Pick<
   ObservedUp,
-  'project' | 'options' | 'specs' | 'settings' | 'removed' | 'renewal'
+  'project' | 'options' | 'specs' | 'settings' | 'ended' | 'renewal'
 >
 
 const observePreview = async (
-  { project, options, specs, settings, removed, renewal }: PreviewRequest,
+  { project, options, specs, settings, ended, renewal }: PreviewRequest,
   connection: ClusterConnection,
 ): Promise<Previewed> => {
   const { docker } = connection.host
@@ -262,7 +262,7 @@ const observePreview = async (
     services: specs,
     ingress: settings.ingress,
     recreate: options.recreate,
-    without: [...removed, ...renewal.removed],
+    without: [...ended, ...renewal.removed],
     replicas: Object.fromEntries((options.scale ?? []).map(parseScale)),
   }
   const storesNothing = options.oneOff !== undefined && options.services.length === 0

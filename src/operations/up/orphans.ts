@@ -62,14 +62,8 @@ export const warnOfKeptOrphans = ({
   project,
   options,
   deployed,
-  removed,
-  replication,
-}: OrphanedUp & {
-  deployed: readonly NamedService[]
-  removed: readonly string[]
-  replication?: { changes: readonly { removed: readonly string[] }[] }
-}): UpVerdict[] => {
-  const ended = [...removed, ...(replication?.changes.flatMap((each) => each.removed) ?? [])]
+  ended,
+}: OrphanedUp & { deployed: readonly NamedService[]; ended: readonly string[] }): UpVerdict[] => {
   const kept = findOrphans(project, deployed).filter((name) => !ended.includes(name))
   const isQuiet = options.dryRun || ignoresOrphans(project, options)
   return isQuiet || kept.length === 0 ? [] : [warning(describeOrphans(kept))]
