@@ -3,13 +3,13 @@ import { isHostReachable } from '../../connect/engine/host-engines.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { projectOfKey } from '../../lib/replica-key.ts'
 import { removeAnchors } from '../../runtime/volumes/anchors/anchor-container.ts'
-import { parseReplicaCopy } from '../../spec/service/replicated-volumes.ts'
 import { parseCopyName } from '../../spec/service/volume-copies.ts'
 import { isUnderWay } from '../../views/diagnosis/custody-notes.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import type { OperationContext } from '../context.ts'
 import type { Consent } from '../streams/confirm.ts'
 import { openHostAccess, openVolumeCluster } from './host-access.ts'
+import { refuseReplicaCopy } from './replicated/refuse-replica-copy.ts'
 import { requireVolume } from './volume-listing.ts'
 
 /** Until its host is back, old data has the name of the current data, which the user does not mean. */
@@ -46,10 +46,10 @@ export const removeCopy = async (
   )
   if (!copy) {
     const serfnode = commandPrefix(context)
-    if (parseReplicaCopy(volume.name))
-      throw new CommandError('conflict', `${name} is one of the copies of a replicated volume`, {
-        hint: `to keep only one, remove x-serfnode.replicated and run: ${serfnode} up`,
-      })
+    refuseReplicaCopy(
+      volume.name,
+      () => `to keep only one, remove x-serfnode.replicated and run: ${serfnode} up`,
+    )
     throw volume.service
       ? new CommandError('conflict', `${name} is the volume of a service, and no copy`, {
           hint: `to find its copies and old data: ${serfnode} volume ls\nto stop its whole project, and delete all of that project's data for good: ${serfnode} down -v -p ${projectOfKey(volume.service)}`,

@@ -5,9 +5,10 @@ import { parseReplicaCopy } from '../../../spec/service/replicated-volumes.ts'
 import { currentProjectName } from '../../containers/replicas.ts'
 import type { OperationContext, StreamingContext } from '../../context.ts'
 import { openVolumeCluster } from '../host-access.ts'
+import { refuseReplicaCopy } from '../replicated/refuse-replica-copy.ts'
 import { listClusterVolumes, matchVolumes, requireVolume } from '../volume-listing.ts'
 import { withProgress } from './archive-files.ts'
-import { exportReplicated, refuseReplicaCopy } from './export-replicated.ts'
+import { exportReplicated } from './export-replicated.ts'
 import { exportSets } from './export-sets.ts'
 import { exportVolume } from './export-volume.ts'
 import type { ExportRequest } from './require-omissions.ts'
@@ -35,11 +36,11 @@ export const exportArchive = async (
 
 const chooseArchive = async (request: ExportRequest, context: OperationContext) => {
   const { name, on } = request
-  refuseReplicaCopy(name, 'export')
+  refuseReplicaCopy(name, (volume) => `export ${volume} instead`)
   const cluster = await openVolumeCluster(context)
   const { volumes = [] } = cluster.placement
   if (volumes.some((each) => parseReplicaCopy(each.name)?.volume === name))
-    return exportReplicated(cluster, name, context)
+    return exportReplicated(cluster, request, context)
   if (on !== undefined || matchVolumes(cluster, await listClusterVolumes(cluster), name).length > 0)
     return exportVolume(cluster, await requireVolume(cluster, name, on), context)
   const known = [

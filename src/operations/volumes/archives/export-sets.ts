@@ -27,7 +27,7 @@ import {
 import { PROJECT_LABEL, VOLUME_LABEL } from './plan-restore.ts'
 import { type ExportRequest, requireOmissions } from './require-omissions.ts'
 import { archivedFolder, joinArchive } from './set-archive.ts'
-import { listEntries, type Snapshot, type SnapshotSource, takeSnapshot } from './take-snapshot.ts'
+import { listEntries, readSnapshot, type Snapshot, type SnapshotSource } from './take-snapshot.ts'
 
 /** `services` are keys of one project. It refuses before the caller opens its output. */
 export const exportSets = async (
@@ -50,15 +50,9 @@ export const exportSets = async (
     throw new CommandError('not-found', `there is no volume to export in ${services.join(', ')}`, {
       hint: [{ text: 'to list the volumes', command: 'serfnode volume ls' }],
     })
-  async function* read() {
-    const snapshot = await takeSnapshot(sources, context)
-    try {
-      yield* archiveSets(snapshot, { project, sets, omitted })
-    } finally {
-      await snapshot.discard()
-    }
-  }
-  return read()
+  return readSnapshot(sources, context, (snapshot) =>
+    archiveSets(snapshot, { project, sets, omitted }),
+  )
 }
 
 export const archiveSets = (

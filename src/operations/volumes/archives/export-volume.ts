@@ -34,13 +34,7 @@ export async function* exportVolume(
     if (folder === undefined) throw new CommandError('conflict', `${name} has no complete copy`)
     return yield* readArchive(access, { volume: name, folder: `${folder}` }, signal)
   }
-  const others = await describeOtherVolumes(cluster, access, volume)
-  if (others.length > 0) {
-    const advice = service
-      ? `; for all volumes of its service: ${commandPrefix(context)} volume export ${service}`
-      : ''
-    warn(err, `the archive lacks ${others.join(', ')}${advice}`)
-  }
+  warnOfOtherVolumes(await describeOtherVolumes(cluster, access, volume), service, context)
   err.line(`making a consistent copy of ${name} on ${access.name}`)
   const id = await access.request('snapshot', { volume: name })
   const [snapshot, ended] = [copyName(name, 'export', id), new AbortController()]
@@ -53,7 +47,18 @@ export async function* exportVolume(
   }
 }
 
-const describeVolume = (name: string): string =>
+export const warnOfOtherVolumes = (
+  others: readonly string[],
+  service: string | undefined,
+  context: OperationContext,
+): void => {
+  const advice = service
+    ? `; for all volumes of its service: ${commandPrefix(context)} volume export ${service}`
+    : ''
+  if (others.length > 0) warn(context.err, `the archive lacks ${others.join(', ')}${advice}`)
+}
+
+export const describeVolume = (name: string): string =>
   `the ${isAnonymousVolume(name) ? 'anonymous ' : ''}volume ${shortVolumeName(name)}`
 
 /** The other volumes of its service, and whatever writable is mounted inside it. */

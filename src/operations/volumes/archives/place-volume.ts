@@ -5,13 +5,13 @@ import { parseCopyName, VOLUME_NAME_PATTERN } from '../../../spec/service/volume
 import { findProjectQuietly } from '../../containers/replicas.ts'
 import type { OperationContext } from '../../context.ts'
 import { type HostAccess, openHostAccess, type VolumeCluster } from '../host-access.ts'
+import { refuseReplicaCopy } from '../replicated/refuse-replica-copy.ts'
 import { type ListedVolume, matchVolumes } from '../volume-listing.ts'
-import { refuseReplicaCopy } from './export-replicated.ts'
 import { type ImportTarget, openImportTarget } from './import-target.ts'
 import { PROJECT_LABEL, type RestoreOptions, VOLUME_LABEL } from './plan-restore.ts'
 
 export const assertNamesVolume = ({ name, as }: RestoreOptions): void => {
-  refuseReplicaCopy(name, 'import')
+  refuseReplicaCopy(name, (volume) => `import ${volume} instead`)
   const hint = 'this archive has no manifest, so it fills one volume, such as shop_data'
   if (!VOLUME_NAME_PATTERN.test(name) || parseCopyName(name))
     throw new CommandError('usage', `${name} cannot be the name of a service's volume`, { hint })

@@ -68,3 +68,17 @@ export const takeSnapshot = async (
     discard,
   }
 }
+
+/** Takes the snapshot when the first bytes are asked for, and discards it after the last. */
+export async function* readSnapshot(
+  sources: ReadonlyMap<string, SnapshotSource>,
+  context: OperationContext,
+  read: (snapshot: Snapshot) => AsyncGenerator<Buffer>,
+): AsyncGenerator<Buffer> {
+  const snapshot = await takeSnapshot(sources, context)
+  try {
+    yield* read(snapshot)
+  } finally {
+    await snapshot.discard()
+  }
+}

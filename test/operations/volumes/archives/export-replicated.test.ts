@@ -20,9 +20,10 @@ const open = async (t: TestContext) => {
 }
 
 describe('a replicated volume', () => {
-  test('is exported by its name, through the mount of a host', async (t) => {
+  test('is exported by its name, through the mount of a host, with a warning of what its service has besides', async (t) => {
     const { succeed, stock, sets, routes, helpers, exported } = await open(t)
     await stock('h1', 'shop/db', 'shop_data')
+    await stock('h1', 'shop/web', 'shop_cache')
     const set = setOf({ name: 'shop_files', service: 'shop/web', labels: {} })
     sets.sets.push({ ...set, host: 'h2', replicated: 'files' })
     const asked: string[] = []
@@ -33,7 +34,10 @@ describe('a replicated volume', () => {
     }
     helpers.run = ({ Config, HostConfig }) =>
       HostConfig.Mounts![0]!.Type === 'bind' ? '' : tarOf('.', Config.Entrypoint!.at(-1)!)
-    await succeed('volume export shop_files -o a.tar')
+    assert.match(
+      await succeed('volume export shop_files -o a.tar'),
+      /lacks the volume shop_cache; for all .* export shop\/web/,
+    )
     assert.deepEqual(
       [asked, exported()],
       [['h2 /run/serfnode/volumes/shop_files/live/data/'], ['.']],
@@ -47,6 +51,14 @@ describe('a replicated volume', () => {
         `volume export ${name} -o a.tar`,
         /no running service has mounted it.*serfnode up/s,
       )
+  })
+
+  test('is not exported from one host', async (t) => {
+    const { refuses } = await open(t)
+    await refuses(
+      'volume export shop_files --on h1 -o a.tar',
+      /the same on all hosts.*remove --on/s,
+    )
   })
 
   test('has no copy that can be exported, replaced or removed by itself', async (t) => {
