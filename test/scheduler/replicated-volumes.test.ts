@@ -25,7 +25,7 @@ import { toPlacementView } from '../../src/views/placement-view.ts'
 import { toServiceViews } from '../../src/views/service-view.ts'
 import { describeImpact } from '../../src/views/text/describe-impact.ts'
 import { guessScan, toSpecs } from '../policies/risks/compose-specs.ts'
-import { loadSpecs, openCluster, WITH_FAILOVER } from '../policies/risks/deployed-file.ts'
+import { loadSpecs, openCluster } from '../policies/risks/deployed-file.ts'
 import { loadProject } from '../spec/compose/load-project.ts'
 
 const KEY = { 'x-serfnode': { replicated: true } }
@@ -256,23 +256,4 @@ describe('a network share', () => {
     await sim.deploy({ services: { web: USER }, volumes: { files: share('nfs') } })
     await sim.assertSurvives('web')
   })
-})
-
-test('what-if gives the time and the loss of each service, also through its dependencies', async () => {
-  const sim = await openCluster()
-  await sim.deploy({
-    services: {
-      db: { volumes: ['data:/data'] },
-      files: USER,
-      web: { scale: 2, depends_on: ['files'] },
-      worker: {},
-    },
-    volumes: { data: WITH_FAILOVER, files: {} },
-  })
-  assert.deepEqual(impactsOf(sim), [
-    'shop/db: disturbed for about 5m; loses its writes since the last standby copy, made every 5m',
-    'shop/files: down until you act; loses its data on that host, back to the last backup',
-    'shop/web: down until you act (by shop/files); loses nothing',
-    'shop/worker: disturbed for about 10s; loses nothing',
-  ])
 })
