@@ -109,8 +109,12 @@ describe('x-serfnode.replicated', () => {
 
   test('has its users and its two services removed for a restore', async () => {
     const project = await load({ web: USER, db: { image: 'a' } })
-    assert.deepEqual(listReplicators(project, ['shop_files']), ['web', 'files-copy', 'files-mount'])
-    assert.deepEqual(listReplicators(project, ['shop_other']), [])
+    assert.deepEqual(listReplicators(project, [{ name: 'shop_files.copy.2' }]), [
+      'web',
+      'files-copy',
+      'files-mount',
+    ])
+    assert.deepEqual(listReplicators(project, [{ name: 'shop_other.copy.2' }]), [])
   })
 
   test('has its two services taken down with its last user', async () => {

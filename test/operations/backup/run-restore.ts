@@ -33,6 +33,8 @@ export const restore = async ({
   agrees = true,
   recovers = true,
   otherSpecs = [] as [string, unknown][],
+  volumes = [] as object[],
+  makeSpecs = async (services: string[]): Promise<unknown> => `specs of ${services}`,
 } = {}) => {
   const shop = openShop(deployed)
   const { lines, context } = recordLines()
@@ -52,7 +54,7 @@ export const restore = async ({
   shop.workerActions['list'] = () => backupsOf(taken('2027-01-02T03', { kind: 'undo' }))
   const observe = async () => {
     const cluster = await shop.actions.observe()
-    return { ...cluster, specs: new Map([...cluster.specs, ...otherSpecs]) }
+    return { ...cluster, volumes, specs: new Map([...cluster.specs, ...otherSpecs]) }
   }
   const opened = {
     settings: { ...SETTINGS, ...settings },
@@ -60,7 +62,7 @@ export const restore = async ({
     actions: { ...shop.actions, observe },
     hasLeftData: async (paths: string[]) =>
       left.some((each) => each === 'a volume' || paths.includes(each)),
-    makeSpecs: async (services: string[]) => `specs of ${services}`,
+    makeSpecs,
   }
   const consent = async (question: string) => {
     questions.push(question)

@@ -16,6 +16,7 @@ import { runSteps } from '../../up/step.ts'
 import { agreeOnPlan } from '../../up/up-project.ts'
 import { requireCopies } from '../../volumes/replicated/retire-copies.ts'
 import { type BackupPart, describeGaps } from '../backup-catalog.ts'
+import { selectSpecs } from '../deployed-specs.ts'
 import {
   type BackupWorker,
   openWorker,
@@ -33,6 +34,7 @@ import {
   hasOutsideData,
   listOverwrittenPaths,
   listReplicators,
+  refuseChangedUsers,
   refuseOtherProject,
   refuseUnmountedPaths,
 } from './restore-guards.ts'
@@ -145,7 +147,16 @@ export const restoreBackup = async (
   if (as) refuseOtherProject(original.name, plan, outage, settings, { isCopy, hasData })
   if (!isCopy) refuseUnmountedPaths(plan, listProjectMounts(project))
   const volumes = plan.sets.flatMap((set) => set.volumes)
-  requireCopies(cluster, volumes)
+  const copies = requireCopies(cluster, volumes)
+  const replicatedBy = listReplicators(project, copies)
+  const users = replicatedBy.filter((name) => names.includes(name) && project.services[name])
+  // Their images are built while they still run. Without any copy, `up` refuses to make their specs.
+  if (users.length > 0 && copies.some(({ state }) => state !== 'lost'))
+    refuseChangedUsers(
+      users,
+      selectSpecs(cluster.specs, project.name),
+      await opened.makeSpecs(users),
+    )
   const gaps = index.missing.filter(
     (gap) => service === undefined || gap.services.includes(service),
   )
@@ -194,7 +205,7 @@ export const restoreBackup = async (
         settings,
         project: toRestoredProject(project),
         hasData,
-        replicatedBy: listReplicators(project, volumes),
+        replicatedBy,
         toCommand,
         context,
       },

@@ -4,10 +4,12 @@ import { CommandError } from '../../../lib/command-error.ts'
 import { isInProject, splitServiceKey } from '../../../lib/replica-key.ts'
 import type { ComposeProject } from '../../../spec/compose/model.ts'
 import type { ProjectMount } from '../../../spec/compose/project-paths.ts'
-import { isReplicated, listKeepers } from '../../../spec/compose/replicated-volumes.ts'
+import { listKeepers } from '../../../spec/compose/replicated-volumes.ts'
 import { listVolumeKeys } from '../../../spec/compose/standby.ts'
 import { isSystemPath } from '../../../spec/container/mount-path.ts'
 import { BACKUP_SERVICE, type BackupSettings } from '../../../spec/service/backup.ts'
+import { parseReplicaCopy } from '../../../spec/service/replicated-volumes.ts'
+import type { Specs } from '../../../spec/service/service-spec.ts'
 import type { BackupRestorePlan } from './plan-backup-restore.ts'
 import type { Outage } from './plan-outage.ts'
 
@@ -22,15 +24,41 @@ export const listOverwrittenPaths = (
   ),
 ]
 
-/** The services that use or keep those of these volumes that are replicated. */
-export const listReplicators = (project: ComposeProject, volumes: readonly string[]): string[] => {
+/** The services of the file that use or keep the volumes of which these are copies. */
+export const listReplicators = (
+  project: ComposeProject,
+  copies: readonly { name: string }[],
+): string[] => {
   const keys = Object.entries(project.volumes ?? {}).flatMap(([key, { name }]) =>
-    volumes.includes(name) && isReplicated(project, key) ? key : [],
+    copies.some((each) => parseReplicaCopy(each.name)?.volume === name) ? key : [],
   )
   const users = Object.entries(project.services).flatMap(([name, service]) =>
     listVolumeKeys(service).some((key) => keys.includes(key)) ? name : [],
   )
   return [...users, ...listKeepers(project, keys)]
+}
+
+/** The users of a replicated volume come back from the file, which after a rollback has the bad release. */
+export const refuseChangedUsers = (
+  users: readonly string[],
+  deployed: Specs,
+  written: Specs,
+): void => {
+  const changed = users.filter((name) => deployed[name]?.version !== written[name]?.version)
+  if (changed.length === 0) return
+  throw new CommandError(
+    'conflict',
+    `the restore would deploy ${changed.join(', ')} anew, but the files differ from what is deployed`,
+    {
+      hint: [
+        { text: 'if the files are right, first run', command: 'serfnode up' },
+        {
+          text: 'otherwise check out the deployed ones, or first run',
+          command: `serfnode down ${users.join(' ')}`,
+        },
+      ],
+    },
+  )
 }
 
 /** Even new servers may reach the data of this service. */
