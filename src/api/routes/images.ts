@@ -1,5 +1,7 @@
+import { describeError } from '../../lib/errors.ts'
 import type { ApiBody } from '../schema/components.ts'
 import {
+  ImageFetchBodySchema,
   ImageLoginsBodySchema,
   ImageNamesBodySchema,
   ObtainedImagesBodySchema,
@@ -36,6 +38,24 @@ export const imageRoutes: readonly ApiRoute[] = [
     handle: async (request, body) => {
       const images = await requireProjects(request).images()
       await images.noteObtained(body.images)
+      return { status: 204 }
+    },
+  }),
+  routeWithBody({
+    method: 'POST',
+    path: '/v1/images/fetch',
+    right: 'run',
+    summary: 'Gets an image from another host ahead of its release, and keeps it for ten minutes.',
+    body: { schema: ImageFetchBodySchema, maxBytes: MAX_BODY_BYTES },
+    statuses: {
+      204: 'This host has the image.',
+      404: 'No host could give it, or this node runs no services.',
+    },
+    handle: async (request, identity) => {
+      const images = await requireProjects(request).images()
+      await images.fetch(identity, request.signal).catch((error: unknown) => {
+        throw new HttpError('not-found', `cannot get ${identity.image}: ${describeError(error)}`)
+      })
       return { status: 204 }
     },
   }),

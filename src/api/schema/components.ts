@@ -103,6 +103,7 @@ export const components = {
   ImageNames: images.ImageNamesBodySchema,
   DeployedImages: images.DeployedImagesSchema,
   ObtainedImages: images.ObtainedImagesBodySchema,
+  ImageFetch: images.ImageFetchBodySchema,
   ImageLogins: images.ImageLoginsBodySchema,
   RegistryLogin: images.RegistryLoginSchema,
   ProjectPreview: requests.ProjectPreviewBodySchema,

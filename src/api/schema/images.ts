@@ -41,6 +41,13 @@ export const ObtainedImagesBodySchema = v.strictObject({
   ),
 })
 
+export const ImageFetchBodySchema = v.strictObject({
+  image: described(NameSchema, 'The name. The other fields are those of a service spec.'),
+  image_id: IdSchema,
+  image_mark: NameSchema,
+  image_arch: v.optional(NameSchema),
+})
+
 export const RegistryLoginSchema = v.union([
   v.strictObject({ username: v.string(), password: v.string() }),
   v.strictObject({ identitytoken: v.string() }),

@@ -1,3 +1,4 @@
+import type { ImageIdentity } from '../../spec/service/image-identity.ts'
 import type { ApiBody } from '../schema/components.ts'
 
 /** What the API needs from a host for its images. */
@@ -6,6 +7,7 @@ export type ImagesApi = {
   resolve(names: readonly string[]): Promise<ApiBody<'DeployedImages'>>
   /** Resolves when the note is on disk. */
   noteObtained(images: ApiBody<'ObtainedImages'>['images']): Promise<void>
+  fetch(identity: ImageIdentity, signal: AbortSignal): Promise<void>
   lendLogins(logins: ApiBody<'ImageLogins'>['logins']): void
   findLentLogin(digest: string): ApiBody<'RegistryLogin'> | undefined
   /** Undefined if this host does not have the image. */

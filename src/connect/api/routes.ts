@@ -44,7 +44,7 @@ export type VolumeAction = 'accept' | 'cancel' | 'copy' | 'import' | 'move' | 'p
 
 type PathWithoutResponse =
   | `/v1/${'drain' | 'undrain' | 'events' | 'kv' | 'rebalance' | 'settings'}`
-  | `/v1/${'images/logins' | 'images/obtained' | 'keys/rejoin' | 'risks/reported' | 'volumes/forget'}`
+  | `/v1/${'images/fetch' | 'images/logins' | 'images/obtained' | 'keys/rejoin' | 'risks/reported' | 'volumes/forget'}`
   | '/v1/previous-logs/delete'
   | `/v1/children/${string}/restart`
   | `/v1/hosts/${string}`

@@ -130,6 +130,7 @@ export const createFakeProjects = (
       ],
     }),
     noteObtained: async () => void actions.push('note images'),
+    fetch: async () => void actions.push('fetch image'),
     lendLogins: () => void actions.push('lend logins'),
     findLentLogin: (digest) =>
       digest === LENT_DIGEST ? { username: 'ann', password: 'secret' } : undefined,

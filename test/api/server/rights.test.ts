@@ -64,6 +64,7 @@ const ALLOWED: Record<string, string> = {
   'GET /v1/images/logins': 'run peer gossip',
   'POST /v1/images/logins': 'run',
   'POST /v1/images/obtained': 'run',
+  'POST /v1/images/fetch': 'run',
   'POST /v1/images/resolve': 'run',
   'POST /v1/hosts/{host}': 'run',
   'GET /v1/alerts': 'read events control peer',

@@ -112,6 +112,13 @@ export const CASES: Record<
       },
     },
   ],
+  post_images_fetch: [
+    {
+      path: '/v1/images/fetch',
+      status: 204,
+      request: { body: { image: 'web', image_id: 'a'.repeat(64), image_mark: 'b' } },
+    },
+  ],
   post_images_logins: [
     {
       path: '/v1/images/logins',

@@ -19,6 +19,7 @@ const WEB = { ...APP, command: ['sleep', 'infinity'], volumes: ['files:/files'],
 
 describe('a replicated volume through the life of a cluster', { skip: noLab() }, () => {
   let app: ReplicatedVolume
+  let backedUp: object
   let [h1, h2, h3] = [] as unknown as [LabHost, LabHost, LabHost]
 
   const inWeb = (script: string) => app.serfnode('exec', 'web', 'sh', '-ec', script)
@@ -64,6 +65,7 @@ describe('a replicated volume through the life of a cluster', { skip: noLab() },
     )
     const output = await app.serfnode('up')
     assert.match(output, /replicate volume shop_files, which stops web/)
+    assert.match(output, /sending shop-files-copy to the hosts.*web: removed/s)
     await app.untilWriting()
     await app.assertOnEveryCopy()
     assert.equal((await findWeb()).length, 2)
@@ -150,13 +152,28 @@ for _ in range(10):
   test('a backup has its files, and a restore brings them back on three copies', async () => {
     await app.serfnode('down', '-p', 'shop', 'writer')
     const s3 = await startS3Server(app.laptop)
-    await app.writeProject({ web: WEB }, undefined, { 'x-serfnode': { backup: s3.settings } })
+    backedUp = { 'x-serfnode': { backup: s3.settings } }
+    await app.writeProject({ web: WEB }, undefined, backedUp)
     await app.serfnode('up')
     assert.doesNotMatch(await app.serfnode('backup', 'now'), /lacks|partial/)
     await inWeb('rm -r /files/h*; touch /files/later')
     await app.serfnode('backup', 'restore', '--yes')
     await app.untilWhole()
     for (const host of await findWeb()) await app.assertReadable(host, 'web')
+    assert.doesNotMatch(await inWeb('ls /files'), /later/)
+  })
+
+  test('a restore deploys no changed file, and leaves users stopped that were down', async () => {
+    const command = ['sleep', '1d']
+    await app.writeProject({ web: { ...WEB, command } }, undefined, backedUp)
+    await inWeb('touch /files/later')
+    const { output } = await app.trySerfnode('backup', 'restore', '--yes')
+    assert.match(output, /would deploy web anew.*serfnode down web/s)
+    assert.match(await inWeb('ls /files'), /later/)
+    await app.serfnode('down', 'web')
+    assert.match(await app.serfnode('backup', 'restore', '--yes'), /start its services with/)
+    assert.deepEqual(await findWeb(), [])
+    await app.serfnode('up')
     assert.doesNotMatch(await inWeb('ls /files'), /later/)
   })
 

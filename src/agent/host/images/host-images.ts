@@ -14,6 +14,8 @@ import { createSerialQueue } from '../../../lib/async.ts'
 import { describeError } from '../../../lib/errors.ts'
 import type { Logger } from '../../../lib/log.ts'
 import { monotonicNow } from '../../../lib/time.ts'
+import { fetchImage } from '../../../runtime/images/fetch-image.ts'
+import { findImage } from '../../../runtime/images/find-image.ts'
 import { openImageNames } from '../../../runtime/images/image-names.ts'
 import { addReleaseTags, removeReleaseTags } from '../../../runtime/images/keep-release-images.ts'
 import { type NeededImages, OWNED_GRACE_MS } from '../../../runtime/images/owned-image-notes.ts'
@@ -183,6 +185,10 @@ export const openHostImages = async (options: HostImagesOptions) => {
   const api: ImagesApi = {
     resolve: (requested) => enqueue(() => resolve(requested)),
     noteObtained: (images) => enqueue(() => owned.add(images)).finally(removeInBackground),
+    fetch: async (identity, signal) => {
+      if (await findImage(docker, identity)) return
+      await fetchImage(identity, { ...fetching, docker, onProgress: () => {}, signal })
+    },
     lendLogins: (lent) => {
       for (const { digest, login } of lent) logins.lend(digest, login)
     },

@@ -17,6 +17,7 @@ import {
 } from '../../../runtime/volumes/copies/copy-volumes.ts'
 import {
   copiesVolume,
+  copyService,
   mountedPath,
   mountService,
 } from '../../../spec/service/replicated-volumes.ts'
@@ -30,6 +31,7 @@ import type { FormChange } from './plan-replication.ts'
 import { refuseLocalDatabase } from './refuse-local-database.ts'
 import { refuseUnfitHost } from './refuse-unfit-host.ts'
 import { prepareRelease } from './release-copy.ts'
+import { sendKeeperImage } from './send-keeper-image.ts'
 
 type Adoption = FormChange & { type: 'adopt' }
 
@@ -128,6 +130,8 @@ const prepareAdoption = async (
   if (foreign) throw inUseError(foreign, access.name)
   if (!plain && !isBegun)
     throw new CommandError('conflict', `volume ${volume} is gone from ${access.name}`)
+  const keeper = specs[copyService(key)]
+  if (keeper) await sendKeeperImage(keeper, volume, cluster, { progress, context })
 
   return async () => {
     progress.update(`making ${volume} on ${access.name} its first copy`)

@@ -100,6 +100,23 @@ describe('a plain volume that gets copies', () => {
     await refuses(adopt, /the container mine on h2 uses the volume/)
   })
 
+  test('has the image of its copies on all hosts before its users stop, or is refused', async (t) => {
+    const { change, refuses, routes, sets, posts } = await open(t)
+    const keeper = { image: 'copy', image_id: 'a', image_mark: 'b', image_arch: 'amd64' }
+    const adopt = () =>
+      change({ type: 'adopt', host: 'h2' }, toUser(true), { 'files-copy': keeper })
+    routes['/v1/images/fetch'] = ({ self }) =>
+      self === 'h2' ? Promise.reject(new Error('no space')) : undefined
+    await refuses(adopt, /h2 is not ready for shop_files.*no space/)
+    Object.assign(sets.architectures, { h2: 'arm64' })
+    await refuses(adopt, /need 3 hosts with the processor amd64/)
+    Object.assign(sets.architectures, { h2: 'amd64' })
+    routes['/v1/images/fetch'] = ({ self: _, ...image }) => assert.deepEqual(image, keeper)
+    posts.length = 0
+    await adopt()
+    assert.deepEqual(posts.slice(0, 2).sort(), ['h1 /v1/images/fetch', 'h2 /v1/images/fetch'])
+  })
+
   test('may have a write-ahead log if one host mounts it, or if nothing has it open', async (t) => {
     for (const [details, web] of [
       [{}, toUser(false)],

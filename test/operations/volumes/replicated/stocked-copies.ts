@@ -54,10 +54,15 @@ export const openCluster = async (t: TestContext) => {
     '/v1/projects/shop/preview': () => ({ volume_hosts: [{ name: FIRST, hosts: ['h2'] }] }),
   })
   const context = h1.context()
-  const change = async (details: object, web: object) => {
+  const change = async (details: object, web: object, others = {}) => {
     const host = await requireHost(context)
     const deps = { host, context, progress: createProgress(context.err) }
-    await changeForms('shop', [{ ...CHANGE, ...details } as never], { web } as never, deps)
+    await changeForms(
+      'shop',
+      [{ ...CHANGE, ...details } as never],
+      { web, ...others } as never,
+      deps,
+    )
   }
   return {
     ...cluster,
