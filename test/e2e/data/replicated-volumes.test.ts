@@ -190,7 +190,7 @@ for _ in range(10):
 
   test('without the key it is a plain volume again, and gains the key in place', async () => {
     await app.writeProject({ web: WEB }, { files: {} })
-    assert.doesNotMatch(await app.serfnode('up', '--dry-run'), /--remove-orphans/)
+    assert.doesNotMatch(await app.serfnode('up', '--dry-run'), /no longer in the file:.*files-/)
     await app.serfnode('up', '--remove-orphans')
     const [host, other] = await findWeb()
     assert.equal(other, undefined)
