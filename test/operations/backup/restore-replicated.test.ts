@@ -9,15 +9,16 @@ const SAME = await specsOf(SHOP)
 const CHANGED = { ...SAME, web: { ...SAME['web'], version: 'changed' } }
 
 describe('the restore of a replicated volume, which deploys its users anew', () => {
-  test('goes on if the files give what is deployed', async () => {
-    const { refusal, data } = await restore({ volumes: [COPY], makeSpecs: async () => SAME })
+  test('goes on if the files give what is deployed, whatever image a build would give', async () => {
+    const makeSpecs = async (_: unknown, { noBuild = false } = {}) => (noBuild ? SAME : CHANGED)
+    const { refusal, data } = await restore({ volumes: [COPY], makeSpecs })
     assert.deepEqual([refusal, data['uploads']], ['', 'old'])
   })
 
-  test('stops nothing if they give another release, or cannot be built', async () => {
+  test('stops nothing if they give another release, or its image is gone', async () => {
     for (const [makeSpecs, reason] of [
       [async () => CHANGED, /would deploy web anew.*serfnode up.*serfnode down web$/s],
-      [() => Promise.reject(new Error('the build has failed')), /the build has failed/],
+      [() => Promise.reject(new Error('image app is not here')), /image app is not here/],
     ] as const) {
       const { refusal, isUnchanged, running } = await restore({ volumes: [COPY], makeSpecs })
       assert.match(refusal, reason)

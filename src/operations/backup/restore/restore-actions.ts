@@ -29,6 +29,9 @@ import type { RestoreActions } from './restore-steps.ts'
 /** A database may have a long log to replay. */
 const READY_MS = 3_600_000
 
+/** With the images that were last deployed. On another host, a build of the same files gives another image. */
+export const AS_DEPLOYED = { deps: false, noBuild: true, pull: 'never' } as const
+
 const keyOf = ({ project, service }: ReplicaTarget): string => toServiceKey(project, service)
 
 /** A host that is only silent may still run it, so its stop must fail. */
@@ -97,6 +100,9 @@ export const createRestoreActions = (
     },
 
     create: (services) => up(services, { start: false, deps: false, allowNewFolders: true }),
+
+    createAgain: (services) =>
+      up(services, { ...AS_DEPLOYED, start: false, allowNewFolders: true }),
 
     deploy: (services) => up(services, { recreate: false }),
 

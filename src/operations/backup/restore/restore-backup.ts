@@ -28,7 +28,7 @@ import { hasLeftData } from './left-data.ts'
 import { refuseDatabaseFlag, selectDatabase } from './one-database.ts'
 import { planBackupRestore, renameVolumes } from './plan-backup-restore.ts'
 import { planOutage } from './plan-outage.ts'
-import { createRestoreActions } from './restore-actions.ts'
+import { AS_DEPLOYED, createRestoreActions } from './restore-actions.ts'
 import {
   describeConsequence,
   hasOutsideData,
@@ -61,7 +61,7 @@ export type OpenedRestore = {
   actions: RestoreActions
   hasLeftData(paths: readonly string[]): Promise<boolean>
   /** Builds the images and sends the files that these services of the Compose file need. */
-  makeSpecs(services: readonly string[]): Promise<Specs>
+  makeSpecs(services: readonly string[], options?: typeof AS_DEPLOYED): Promise<Specs>
 }
 
 export const openRestore = async (
@@ -91,8 +91,13 @@ export const openRestore = async (
     source,
     actions: createRestoreActions(project, host, worker, context),
     hasLeftData: (paths) => hasLeftData({ ...project, volumes }, paths, context),
-    makeSpecs: async (services) => {
-      const options = { services: [...services], rerunsJobs: false, allowNewVolumes: true }
+    makeSpecs: async (services, extra) => {
+      const options = {
+        ...extra,
+        services: [...services],
+        rerunsJobs: false,
+        allowNewVolumes: true,
+      }
       const plan = await agreeOnPlan(project, options, quiet)
       await runSteps(plan, context, 'deploy')
       return plan.state.specs
@@ -148,14 +153,14 @@ export const restoreBackup = async (
   if (!isCopy) refuseUnmountedPaths(plan, listProjectMounts(project))
   const volumes = plan.sets.flatMap((set) => set.volumes)
   const copies = requireCopies(cluster, volumes)
-  const replicatedBy = listReplicators(project, copies)
-  const users = replicatedBy.filter((name) => names.includes(name) && project.services[name])
-  // Their images are built while they still run. Without any copy, `up` refuses to make their specs.
+  const replicatedBy = listReplicators(project, copies).filter((name) => names.includes(name))
+  const users = replicatedBy.filter((name) => Object.hasOwn(project.services, name))
+  // Without any copy, `up` refuses to make their specs.
   if (users.length > 0 && copies.some(({ state }) => state !== 'lost'))
     refuseChangedUsers(
       users,
       selectSpecs(cluster.specs, project.name),
-      await opened.makeSpecs(users),
+      await opened.makeSpecs(users, AS_DEPLOYED),
     )
   const gaps = index.missing.filter(
     (gap) => service === undefined || gap.services.includes(service),

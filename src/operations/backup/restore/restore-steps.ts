@@ -20,7 +20,7 @@ import {
 } from './plan-backup-restore.ts'
 import { type Outage, planOutage } from './plan-outage.ts'
 
-/** `remove`, `create` and `deploy` take the project's services, and the others the names of an `Outage`. */
+/** `remove`, `create`, `createAgain` and `deploy` take the project's services, and the others the names of an `Outage`. */
 export type RestoreActions = {
   worker: BackupWorker
   observe(): Promise<RestoredCluster>
@@ -28,6 +28,8 @@ export type RestoreActions = {
   remove(services: readonly string[]): Promise<void>
   /** From the Compose file, without starting them. */
   create(services: readonly string[]): Promise<void>
+  /** Like `create`, for those that were deployed. It builds and pulls nothing. */
+  createAgain(services: readonly string[]): Promise<void>
   deploy(services: readonly string[]): Promise<void>
   stop(services: readonly string[]): Promise<void>
   start(running: readonly string[]): Promise<void>
@@ -43,7 +45,7 @@ export type Restore = {
   project: RestoredProject
   /** False on new servers, where there is nothing to protect. */
   hasData: boolean
-  /** The users and keepers of its replicated volumes. They must not be deployed while those are replaced. */
+  /** The deployed users and keepers of its replicated volumes. They are removed while those are replaced. */
   replicatedBy?: readonly string[]
   discardCurrent?: boolean | undefined
   skipRehearsal?: boolean | undefined
@@ -198,7 +200,8 @@ const replaceData = async (
     // A service that had lost its volume has started on the new one.
     await actions.stop(outage.writers)
   }
-  await actions.create([...created, ...(hasData ? replicators : [])])
+  if (replicators.length > 0) await actions.createAgain(replicators)
+  await actions.create(created.filter((name) => !replicators.includes(name)))
   const located = locatePaths(paths, await actions.observe())
   await saveMore({ paths: paths.flatMap(({ path }) => (present.paths.includes(path) ? [] : path)) })
   if (paths.length > 0) {
