@@ -38,7 +38,11 @@ describe('what the death of a host costs', () => {
   })
 
   test('is not given for a job', async () => {
-    const services = { nightly: { 'x-serfnode': { schedule: '* * * * *' } }, web: {} }
+    const services = {
+      nightly: { 'x-serfnode': { schedule: '* * * * *' } },
+      migrate: {},
+      web: { depends_on: { migrate: { condition: 'service_completed_successfully' } } },
+    }
     assert.deepEqual(await impactsOf({ services }), [
       'shop/web: disturbed for about 10s; loses nothing',
     ])
