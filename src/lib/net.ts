@@ -1,4 +1,5 @@
 import { connect, isIP } from 'node:net'
+import { type Duplex, finished } from 'node:stream'
 
 /** `host:port`, with an IPv6 address in brackets. */
 export const joinHostPort = (host: string, port: number): string =>
@@ -11,6 +12,17 @@ export const splitHostPort = (address: string): { host: string; port: number } =
 }
 
 export const isLoopback = (ip = ''): boolean => ip.startsWith('127.') || ip === '::1'
+
+/**
+ * Passes bytes both ways until `client` has all of the output of `target`, or either is gone, and then
+ * destroys both. Either may be gone already, at which `pipeline` would throw.
+ */
+export const joinStreams = (client: Duplex, target: Duplex): void => {
+  const close = (): void => void [client.destroy(), target.destroy()]
+  finished(client, { readable: false }, close)
+  finished(target, { writable: false }, (error) => error && close())
+  client.pipe(target).pipe(client)
+}
 
 /**
  * Whether a TCP connection to `address` (`ip:port`) succeeds within `ms`. Sends nothing and never

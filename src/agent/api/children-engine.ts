@@ -4,9 +4,11 @@
 import { once } from 'node:events'
 import { rm } from 'node:fs/promises'
 import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http'
-import { type Duplex, pipeline } from 'node:stream'
+import type { Duplex } from 'node:stream'
+import { pipeline } from 'node:stream/promises'
 import { readBytes } from '../../api/server/read-body.ts'
 import { describeError } from '../../lib/errors.ts'
+import { joinStreams } from '../../lib/net.ts'
 
 type ChildrenEngineOptions = {
   /** Where to listen. */
@@ -61,11 +63,11 @@ export const serveChildrenEngine = async (options: ChildrenEngineOptions): Promi
         message.url ?? '',
         await readBytes(message, MAX_BODY_BYTES),
       )
-      const [answer] = (await once(send(message.method, url, body), 'response')) as [
-        IncomingMessage,
-      ]
+      // An error after the response has begun also ends `answer`.
+      const sent = send(message.method, url, body).on('error', () => {})
+      const [answer] = (await once(sent, 'response')) as [IncomingMessage]
       response.writeHead(answer.statusCode ?? 502, answer.headers).flushHeaders()
-      pipeline(answer, response, () => {})
+      await pipeline(answer, response).catch(() => answer.destroy())
     } catch (error) {
       response.writeHead(403, { 'content-type': 'application/json', connection: 'close' })
       response.end(JSON.stringify({ message: describeError(error) }))
@@ -93,8 +95,7 @@ export const serveChildrenEngine = async (options: ChildrenEngineOptions): Promi
         client.write(output)
         // A command's output continues after its input has ended.
         engine.allowHalfOpen = true
-        client.pipe(engine)
-        pipeline(engine, client, () => [engine, client].map((stream) => stream.destroy()))
+        joinStreams(client, engine)
       })
   }
 

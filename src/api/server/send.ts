@@ -65,6 +65,7 @@ export const closeSignal = (response: ServerResponse): AbortSignal => {
   const abort = (): void => closed.abort(CLOSED)
   // A client that resets its connection is not a server error.
   response.on('close', abort).on('error', abort)
+  if (response.destroyed) abort()
   return closed.signal
 }
 

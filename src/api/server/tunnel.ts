@@ -1,5 +1,6 @@
 import type { IncomingMessage } from 'node:http'
-import { type Duplex, pipeline } from 'node:stream'
+import type { Duplex } from 'node:stream'
+import { joinStreams } from '../../lib/net.ts'
 import type { NodeApi } from './node-api.ts'
 import { type GrantedRight, isPeerRight } from './rights.ts'
 
@@ -19,13 +20,8 @@ export const createTunnel =
     // The error is dropped because the client knows which host it could not reach.
     const engine = isAllowed && (await api.openEngine(url, right === 'run').catch(() => undefined))
     if (!engine) return void socket.destroy()
-    const close = (): void => {
-      socket.destroy()
-      engine.destroy()
-    }
     // A command's output continues after its input has ended.
     socket.allowHalfOpen = true
     socket.write('HTTP/1.1 200 OK\r\n\r\n')
-    socket.pipe(engine)
-    pipeline(engine, socket, close)
+    joinStreams(socket, engine)
   }

@@ -7,8 +7,9 @@
 import { once } from 'node:events'
 import { chown, readFile, rm } from 'node:fs/promises'
 import { createServer, type Socket } from 'node:net'
-import { type Duplex, pipeline } from 'node:stream'
+import type { Duplex } from 'node:stream'
 import { connect } from 'node:tls'
+import { joinStreams } from '../../lib/net.ts'
 import { untilAborted } from '../../lib/time.ts'
 import { NetworkError } from '../errors.ts'
 import { TUNNEL_SNI } from '../proxy/haproxy-backends.ts'
@@ -55,7 +56,7 @@ export const listenForFallbacks = async (
     const stream = to === hostId && (await accept(from))
     if (!stream) return void socket.destroy()
     socket.write('\n')
-    pipeline(socket, stream, socket, () => socket.destroy())
+    joinStreams(socket, stream)
   }
   // The caller tries again.
   const server = createServer((socket) => serve(socket).catch(() => socket.destroy()))

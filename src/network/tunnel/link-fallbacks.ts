@@ -1,6 +1,7 @@
 // The TCP fallbacks between this host and one peer. Either side may ask for one, and ends only its own.
 
-import { type Duplex, pipeline } from 'node:stream'
+import type { Duplex } from 'node:stream'
+import { joinStreams } from '../../lib/net.ts'
 import type { Fallback, FallbackOptions } from './tcp-fallback.ts'
 import type { Divert } from './tunnel-checks.ts'
 
@@ -54,7 +55,7 @@ export const createLinkFallbacks = (options: LinkFallbacksOptions) => {
     isOwnActive: (): boolean => own !== undefined && active.has(own),
     startOwn: async (connection: Duplex): Promise<void> => {
       own = await add()
-      pipeline(connection, own.stream, connection, () => connection.destroy())
+      joinStreams(connection, own.stream)
       own.sendHeartbeat()
     },
     endOwn: (): void => void own?.stream.destroy(),

@@ -4,8 +4,9 @@ import { statSync } from 'node:fs'
 import { connect } from 'node:net'
 import { PassThrough } from 'node:stream'
 import { describe, test } from 'node:test'
+import { deferred } from '../../../src/lib/async.ts'
 import { sendRequest } from '../../api/server/http-request.ts'
-import { PATIENCE_MS } from '../../support/eventually.ts'
+import { PATIENCE_MS, untilEqual } from '../../support/eventually.ts'
 import { EXEC_ID, OTHER, SELF, startTunnels } from './fake-tunnels.ts'
 
 const OWN_CHILDREN = `children:${SELF}`
@@ -133,6 +134,29 @@ describe('another node', () => {
       socket.end(`${'}'.padStart(length - 1)}input`)
       assert.match(await output, /^HTTP\/1.1 101 .*\{ *\}input$/s)
     }
+  })
+
+  test('may leave before, while or after the engine answers, and no connection stays open', async (t) => {
+    const node = await openChildren(t)
+    for (const headers of ['', 'Connection: Upgrade\r\nUpgrade: tcp\r\n'])
+      for (const moment of ['before', 'while', 'after']) {
+        const [asked, released] = [deferred(), deferred()]
+        node.hooks.beforeAnswer = () => {
+          asked.resolve()
+          return released.promise
+        }
+        const socket = connect(node.socketPath)
+        const head = `POST ${START} HTTP/1.1\r\nHost: engine\r\n${headers}Content-Length: 2\r\n\r\n`
+        await new Promise((resolve) =>
+          socket.write(moment === 'before' ? head : `${head}{}`, resolve),
+        )
+        if (moment !== 'before') await asked.promise
+        if (moment === 'after') await Promise.all([released.resolve(), once(socket, 'data')])
+        socket.destroy()
+        await sendRequest(node, '/info')
+        released.resolve()
+        await untilEqual(node.countConnections, 0)
+      }
   })
 
   test('is disconnected if that body is too large, cut short or late', async (t) => {

@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import type { TestContext } from 'node:test'
+import { promisify } from 'node:util'
 import { createEngineTunnels } from '../../../src/agent/api/engine-tunnels.ts'
 import { createCatalog } from '../../../src/cluster/catalog/catalog.ts'
 import { DockerError } from '../../../src/drivers/docker/errors.ts'
@@ -34,22 +35,25 @@ const inspectContainer = async (name: string) => {
   return { Id: `${name}-id`, HostConfig: {}, Mounts: [], ...CONTAINERS[name] }
 }
 
-/** An engine that records what reaches it. Its exec echoes. */
-const startEngine = async (path: string, signal: AbortSignal): Promise<string[]> => {
+/** An engine that records what reaches it, and answers after `hooks.beforeAnswer`. Its exec echoes. */
+const startEngine = async (path: string, signal: AbortSignal) => {
   const received: string[] = []
+  const hooks = { beforeAnswer: async (): Promise<void> => {} }
   const server = createServer(async (request, response) => {
     received.push(`${request.url} ${await text(request)}`.trim())
+    await hooks.beforeAnswer()
     response.setHeader('connection', 'close').end('{}')
   })
-  server.on('upgrade', ({ url = '' }, socket, head) => {
+  server.on('upgrade', async ({ url = '' }, socket, head) => {
     received.push(url)
     socket.on('error', () => socket.destroy())
+    await hooks.beforeAnswer()
     if (!url.includes(EXEC_ID)) return void socket.resume().end('HTTP/1.1 404 Not Found\r\n\r\n')
     socket.write(`HTTP/1.1 101 UPGRADED\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n${head}`)
     socket.pipe(socket)
   })
   await once(server.listen({ path, signal }), 'listening')
-  return received
+  return { received, hooks, countConnections: promisify(server.getConnections.bind(server)) }
 }
 
 /** The tunnels of a node that is no host, with `api` as its `SERFNODE_API`. */
@@ -65,7 +69,7 @@ export const startTunnels = async (
     return rm(folder, { recursive: true, force: true })
   })
   const [socketPath, childrenSocket] = [join(folder, 'engine.sock'), join(folder, 'children.sock')]
-  const received = await startEngine(socketPath, stop.signal)
+  const engine = await startEngine(socketPath, stop.signal)
   const catalog = createCatalog({ self: SELF })
   catalog.apply([listedMember(1), listedMember(2)])
   const forwarded: string[] = []
@@ -91,5 +95,5 @@ export const startTunnels = async (
   })
   const opens = async (target: string, mayForward = false): Promise<boolean> =>
     (await open(target, mayForward))?.destroy() !== undefined
-  return { opens, socketPath: childrenSocket, received, forwarded }
+  return { opens, socketPath: childrenSocket, ...engine, forwarded }
 }

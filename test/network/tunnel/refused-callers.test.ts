@@ -10,6 +10,7 @@ import { PassThrough } from 'node:stream'
 import { test } from 'node:test'
 import { listenForFallbacks } from '../../../src/network/tunnel/fallback-connection.ts'
 import { answerProbes } from '../../../src/network/tunnel/path-probe.ts'
+import { untilEqual } from '../../support/eventually.ts'
 import { LOOPBACK, untilTestEnds } from './fixtures.ts'
 
 test('a probe gets no answer if it is cut short, or comes from port 0', async (t) => {
@@ -40,4 +41,20 @@ test('the TCP fallback accepts only a complete line of up to 256 bytes', async (
   for (const line of ['h1 h23', `${longest}h h2\n`, `${longest} h2\n`])
     await once(connect(path).end(line).resume(), 'close')
   assert.deepEqual(accepted, [longest])
+})
+
+test('a caller that leaves while its fallback is opened leaves none open', async (t) => {
+  const folder = await mkdtemp(join(tmpdir(), 'fallback-'))
+  t.after(() => rm(folder, { recursive: true }))
+  const [path, stream] = [join(folder, 'sock'), new PassThrough()]
+  const accept = async () => {
+    caller.destroy()
+    // Once a later caller is refused, the server has seen the first one leave.
+    await once(connect(path).end('h1 h3\n').resume(), 'close')
+    return stream
+  }
+  await listenForFallbacks({ path, uid: -1, hostId: 'h2', accept }, untilTestEnds(t))
+  const caller = connect(path)
+  caller.write('h1 h2\n')
+  await untilEqual(() => stream.destroyed, true)
 })
