@@ -104,7 +104,7 @@ export const SECTIONS: readonly FigureSection[] = [
   },
   {
     title: 'Off-site backups',
-    scenarios: ['backup', 'restore'],
+    scenarios: ['backup', 'backup-files', 'restore'],
     about:
       'One host stores its backups in MinIO, on a second host of the same machine: a volume of random bytes, or a single PostgreSQL with the tables of `pgbench`.',
   },

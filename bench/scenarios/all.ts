@@ -1,7 +1,7 @@
 import type { Scenario } from '../kit/scenario.ts'
 import { address } from './address.ts'
 import { agent } from './agent.ts'
-import { backup } from './backup.ts'
+import { backup, backupFiles } from './backup.ts'
 import { bursts } from './bursts.ts'
 import { child } from './child.ts'
 import { commands } from './commands.ts'
@@ -106,6 +106,7 @@ export const SCENARIOS: readonly Scenario[] = [
   dataScattered,
   dataUnchanged,
   backup,
+  backupFiles,
   restore,
   postgres,
   mariadb,
