@@ -38,6 +38,8 @@ export const ScheduleRecordSchema = v.object({
     v.object({
       type: v.picklist(['failed', 'missed']),
       plannedAt: UnixTimeSchema,
+      /** When the first of several failures in a row was planned. */
+      since: v.optional(UnixTimeSchema),
       reason: v.string(),
       /** The host that was lost during the run. */
       host: v.optional(v.string()),

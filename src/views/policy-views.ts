@@ -42,6 +42,7 @@ export const toJobViews = (view: ClusterView): JobView[] =>
       failure: failure && {
         type: failure.type,
         planned: toIso(failure.plannedAt),
+        since: failure.since === undefined ? undefined : toIso(failure.since),
         reason: failure.reason,
         host: failure.host,
       },

@@ -104,6 +104,15 @@ describe('a scheduled job', () => {
     assert.deepEqual([sim.planned(), titlesOn(sim, 'h2')], [[60, 120], []])
   })
 
+  test('has been failing since the first of its failures in a row', () => {
+    const sim = simulateSchedule(scheduled(EVERY_10_S, { image: 'bad' }))
+    sim.until(19)
+    const { planned: first } = sim.job().failure!
+    sim.until(159)
+    const { since, planned } = sim.job().failure!
+    assert.deepEqual([since, Date.parse(planned) - Date.parse(first)], [first, 140_000])
+  })
+
   test('is stopped at its time limit, and runs again at its next time', () => {
     const sim = simulateSchedule(scheduled('* * * * *', SLOW, { timeout: 20_000 }))
     sim.until(125)

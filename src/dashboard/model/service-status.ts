@@ -26,7 +26,10 @@ export const serviceStatus = (
   // A failed update must not hide that the service is stopped.
   if (!fault || (status.isUnavailable && fault.id !== `service/${name}`)) return status
   const since =
-    job?.failure?.planned ?? oldestProblem(parts)?.since ?? problemStarts.get(`service/${name}`)
+    job?.failure?.since ??
+    job?.failure?.planned ??
+    oldestProblem(parts)?.since ??
+    problemStarts.get(`service/${name}`)
   return { ...faultStatus(fault, name), since }
 }
 

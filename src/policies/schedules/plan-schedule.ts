@@ -97,8 +97,11 @@ const countVotes: ScheduleRule = (record, { hasVotes }) =>
 const withFailure = (
   record: ScheduleRecord,
   failure: NonNullable<ScheduleRecord['failure']>,
-): ScheduleRecord =>
-  (record.failure?.plannedAt ?? 0) > failure.plannedAt ? record : { ...record, failure }
+): ScheduleRecord => {
+  const { plannedAt, since = plannedAt } = record.failure ?? failure
+  if (plannedAt > failure.plannedAt) return record
+  return { ...record, failure: since < failure.plannedAt ? { ...failure, since } : failure }
+}
 
 const recordOutcome: ScheduleRule = (record, input) => {
   const { status, needsVotes } = input

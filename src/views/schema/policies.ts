@@ -19,6 +19,7 @@ export const JobSchema = v.strictObject({
       v.strictObject({
         type: v.picklist(['failed', 'missed']),
         planned: TimestampSchema,
+        since: v.optional(described(TimestampSchema, 'The first of several failures in a row.')),
         reason: v.string(),
         host: v.optional(describedString('The id of the host that was lost during the run.')),
       }),
