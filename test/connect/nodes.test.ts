@@ -10,6 +10,7 @@ import {
   selectRunningNode,
 } from '../../src/connect/nodes/nodes.ts'
 import { DockerError } from '../../src/drivers/docker/errors.ts'
+import type { CommandError } from '../../src/lib/command-error.ts'
 import { container, fakeEngine, id } from './fake-engine.ts'
 
 const node = (letter: string, change: Partial<NodeOnEngine> = {}): NodeOnEngine => ({
@@ -93,6 +94,13 @@ describe('resolving a node', () => {
       facts: { hint: 'start one on its machine: docker start box-a' },
     })
     assert.throws(() => selectRunningNode([]), { code: 'no-node' })
+  })
+
+  test('suggests up first where there is no node', () => {
+    assert.throws(
+      () => selectRunningNode([]),
+      ({ facts }: CommandError) => /^[^;]*: serfnode up;/.test(`${facts['hint']}`),
+    )
   })
 })
 

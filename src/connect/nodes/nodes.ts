@@ -38,8 +38,10 @@ export type NodeOnEngine = {
 
 type NodeListEngine = Pick<Docker, 'listContainers' | 'readText'>
 
-const START_HINT =
-  'start one: serfnode run IMAGE, or docker run -d -v /var/run/docker.sock:/var/run/docker.sock IMAGE'
+const START_HINT: Hint = [
+  { text: 'to deploy a Compose file, run in its folder', command: 'serfnode up' },
+  { text: 'to start a node image', command: 'serfnode run IMAGE' },
+]
 
 /** The engine's node containers, including stopped ones. */
 export const listNodes = async (docker: NodeListEngine): Promise<ContainerSummary[]> =>
