@@ -77,6 +77,7 @@ const toServiceView = (
     image: spec.image,
     ...refer(spec.version),
     wanted: slots.length,
+    ...(spec.in_place && { in_place: true }),
     ...(previous && {
       previous: {
         image: previous.image,

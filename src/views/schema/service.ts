@@ -42,6 +42,7 @@ export const ProjectServiceSchema = v.strictObject({
   state: v.picklist(['ready', 'starting', 'updating', 'stopping', 'stopped', 'failed']),
   wanted: described(CountSchema, 'The desired number of replicas.'),
   ready: described(CountSchema, 'The number of replicas that receive connections.'),
+  in_place: v.optional(described(v.boolean(), 'A replica stops before its replacement starts.')),
   members_needed: v.optional(described(CountSchema, 'With `members`: how many must be ready.')),
   copies_of: v.optional(
     describedString('The replicated volume whose copies it keeps. `ready` counts the whole ones.'),
