@@ -171,6 +171,45 @@ export const listBackups = (snapshots: readonly ResticSnapshot[]): Backup[] =>
     })
     .sort((a, b) => Date.parse(a.time) - Date.parse(b.time))
 
+/** Retention keeps the note of the last one that passed, also when its backup is gone. */
+export const findLastRehearsal = (snapshots: readonly ResticSnapshot[]) =>
+  snapshots.findLast((each) => [REHEARSAL_FILE, FAILURE_FILE].includes(fileOf(each)))
+
+export const SurveySchema = v.object({
+  backups: v.array(BackupSchema),
+  rehearsal: v.optional(v.object({ time: v.string(), has_failed: v.boolean() })),
+})
+
+export type BackupSurvey = InferReadonly<typeof SurveySchema>
+
+export const surveyBackups = (snapshots: readonly ResticSnapshot[]): BackupSurvey => {
+  const last = findLastRehearsal(snapshots)
+  return {
+    backups: listBackups(snapshots),
+    rehearsal: last && { time: toIso(last), has_failed: fileOf(last) === FAILURE_FILE },
+  }
+}
+
+export const describeBackupNotes = ({
+  kind,
+  files,
+  lacks,
+  rehearsed,
+  loaded = [],
+  recovered = [],
+  has_failed_rehearsal,
+}: Backup): string =>
+  [
+    kind === 'undo' && `what a restore has replaced: ${Object.keys(files).join(', ')}`,
+    lacks.length > 0 && `lacks data of ${lacks.join(', ')}`,
+    has_failed_rehearsal && 'has failed its rehearsal',
+    loaded.length > 0 && `a rehearsal has loaded ${loaded.join(', ')}`,
+    recovered.length > 0 && `has recovered ${recovered.join(', ')} from its archive`,
+    rehearsed && 'was read back whole',
+  ]
+    .filter(Boolean)
+    .join('; ')
+
 /** `shop_data of db (h2 is unreachable)`. */
 export const describeGaps = (gaps: readonly BackupGap[]): string =>
   gaps

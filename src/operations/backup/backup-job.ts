@@ -6,7 +6,11 @@ import type { Progress } from '../../lib/terminal/progress.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { ComposeService } from '../../spec/compose/model.ts'
 import { type ServiceImageInfo, toServiceSpec } from '../../spec/compose/service-spec.ts'
-import { BACKUP_SERVICE, type BackupSettings } from '../../spec/service/backup.ts'
+import {
+  BACKUP_SERVICE,
+  type BackupSettings,
+  parseBackupSettings,
+} from '../../spec/service/backup.ts'
 import { DEFAULT_PLACEMENT, type ServiceSpec } from '../../spec/service/service-spec.ts'
 import { withCapabilityConstraints } from '../../spec/versions/capabilities.ts'
 import type { OperationContext } from '../context.ts'
@@ -98,4 +102,10 @@ export const toBackupSpec = (
       schedule: { ...spec.schedule, backup: stableHash(settings.repository) },
     }),
   })
+}
+
+/** The settings with which the job was deployed. */
+export const readJobSettings = ({ files }: ServiceSpec): BackupSettings => {
+  const { content = '' } = files.find(({ path }) => path === SETTINGS_FILE) ?? {}
+  return parseBackupSettings(JSON.parse(Buffer.from(content, 'base64').toString() || 'null'))
 }

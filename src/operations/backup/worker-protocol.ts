@@ -10,6 +10,7 @@ import {
   type BackupPart,
   BackupSchema,
   IndexSchema,
+  SurveySchema,
 } from './backup-catalog.ts'
 import type { ScratchRequest } from './scratch/scratch-copy.ts'
 
@@ -35,6 +36,7 @@ export type SaveRequest = {
 
 export type WorkerRequests = {
   list: { skipsUnreadable?: boolean }
+  survey: Record<string, never>
   index: { backup: Backup }
   verify: { parts: readonly BackupPart[] }
   inspectDump: { part: BackupPart; database: string }
@@ -48,6 +50,7 @@ export type WorkerRequests = {
 
 export const WORKER_RESULTS = {
   list: v.array(BackupSchema),
+  survey: SurveySchema,
   index: IndexSchema,
   verify: v.undefined(),
   inspectDump: v.object({ databases: v.array(v.string()), roles: v.array(v.string()) }),

@@ -7,7 +7,11 @@ import { shellQuote } from '../../../lib/strings.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
 import type { RecoveryWindow } from '../../../operations/backup/archive/archive-windows.ts'
 import { formatTime } from '../../../operations/backup/archive/choose-recovery.ts'
-import { type Backup, sizeOf } from '../../../operations/backup/backup-catalog.ts'
+import {
+  type Backup,
+  describeBackupNotes,
+  sizeOf,
+} from '../../../operations/backup/backup-catalog.ts'
 import {
   openWorker,
   refuseOldWorker,
@@ -34,33 +38,13 @@ import { projectOptions } from '../../options/project.ts'
 import { type Column, renderTable } from '../../output/table.ts'
 import { runJobNow } from './jobs.ts'
 
-const describeKind = ({
-  kind,
-  files,
-  lacks,
-  rehearsed,
-  loaded = [],
-  recovered = [],
-  has_failed_rehearsal,
-}: Backup): string =>
-  [
-    kind === 'undo' && `what a restore has replaced: ${Object.keys(files).join(', ')}`,
-    lacks.length > 0 && `lacks data of ${lacks.join(', ')}`,
-    has_failed_rehearsal && 'has failed its rehearsal',
-    loaded.length > 0 && `a rehearsal has loaded ${loaded.join(', ')}`,
-    recovered.length > 0 && `has recovered ${recovered.join(', ')} from its archive`,
-    rehearsed && 'was read back whole',
-  ]
-    .filter(Boolean)
-    .join('; ')
-
 const COLUMNS: Column<Backup>[] = [
   { title: 'BACKUP', value: ({ id }) => id, rank: 0, overflow: 'never' },
   { title: 'TAKEN', value: ({ time }) => formatUtc(time), rank: 0, overflow: 'never' },
   { title: 'KIND', value: ({ kind }) => kind, rank: 1, overflow: 'never' },
   { title: 'SIZE', value: (backup) => formatSize(sizeOf(backup)), rank: 1, overflow: 'never' },
   { title: 'SERIES', value: ({ series }) => series, rank: 2, overflow: 'never' },
-  { title: 'NOTE', value: describeKind, rank: 3, overflow: 'below', optional: true },
+  { title: 'NOTE', value: describeBackupNotes, rank: 3, overflow: 'below', optional: true },
 ]
 
 const WINDOW_COLUMNS: Column<RecoveryWindow>[] = [

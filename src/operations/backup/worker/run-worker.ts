@@ -13,7 +13,7 @@ import type { StreamingContext } from '../../context.ts'
 import { formatError } from '../../format-error.ts'
 import { importFrom } from '../../volumes/archives/import-archive.ts'
 import { createTarReader } from '../../volumes/archives/tar-reader.ts'
-import { listBackups } from '../backup-catalog.ts'
+import { listBackups, surveyBackups } from '../backup-catalog.ts'
 import { inspectDump } from '../databases/split-dump.ts'
 import { loadScratchCopy } from '../scratch/scratch-copy.ts'
 import { SECRETS_FOLDER } from '../worker-container.ts'
@@ -37,6 +37,7 @@ const ACTIONS: {
   ) => Promise<unknown>
 } = {
   list: async (request, { restic }) => listBackups(await restic.list(request)),
+  survey: async (_, { restic }) => surveyBackups(await restic.list()),
   index: ({ backup }, { restic }) => readIndex(restic, backup.snapshot),
   verify: ({ parts }, context) => verifyParts(parts, context),
   inspectDump: ({ part, database }, context) =>

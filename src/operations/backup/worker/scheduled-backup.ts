@@ -10,7 +10,7 @@ import {
   type BackupPart,
   describeGaps,
   FAILURE_FILE,
-  fileOf,
+  findLastRehearsal,
   REHEARSAL_FILE,
   type ResticSnapshot,
   readTag,
@@ -104,7 +104,7 @@ export const isRehearsalDue = (
   everyMs: number,
   now: number,
 ): boolean => {
-  const last = snapshots.findLast((each) => [REHEARSAL_FILE, FAILURE_FILE].includes(fileOf(each)))
+  const last = findLastRehearsal(snapshots)
   return (
     !last || readTag(last, 'setup') !== setup || Math.abs(now - Date.parse(last.time)) >= everyMs
   )
