@@ -1,18 +1,15 @@
 import { writeFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
 import { serfnodeSchema } from '../src/spec/node-file/serfnode-yml.ts'
-import { cliReferencePages } from './docs/commands/command-pages.ts'
+import { cliIndexPage } from './docs/commands/command-pages.ts'
 import { composeKeysPage } from './docs/compose-keys-page.ts'
 import { composeSchema } from './docs/extension/compose-schema.ts'
 import { extensionPage } from './docs/extension/extension-page.ts'
 import { settingsPage } from './docs/serfnode-yml-page.ts'
 
-// Awaited here because commands are loaded on demand.
-const cliPages = Object.entries(await cliReferencePages())
-
 /** The files that are generated from the source, by their path in the project. */
 export const generatedFiles = (): Record<string, string> => ({
-  ...Object.fromEntries(cliPages.map(([name, text]) => [`docs/reference/${name}`, text])),
+  'docs/reference/cli.md': cliIndexPage(),
   'docs/reference/compose-keys.md': composeKeysPage(),
   'docs/reference/serfnode-yml.md': settingsPage(),
   'docs/reference/x-serfnode.md': extensionPage(),

@@ -1,20 +1,20 @@
 // A plugin that gives each link its address on the site, and notes links and anchors for `findDeadLinks`.
 import { relative } from 'node:path'
 import type { MarkdownEnv, MarkdownRenderer } from 'vitepress'
-import { isAbsoluteUrl, type PageLink, type Repository, toSiteLink } from './links.ts'
+import { DOCS, isAbsoluteUrl, type PageLink, type Repository, toSiteLink } from './links.ts'
 
 type Token = ReturnType<MarkdownRenderer['parse']>[number]
 
 /** By page. A page is parsed several times in a build, and the last result stays. */
 export type SeenPages = { links: Map<string, PageLink[]>; anchors: Map<string, Set<string>> }
 
-type Options = { root: string; repository: Repository | undefined; seen: SeenPages }
+type Options = { srcDir: string; repository: Repository | undefined; seen: SeenPages }
 
-export const rewriteLinks = (md: MarkdownRenderer, { root, repository, seen }: Options): void => {
+export const rewriteLinks = (md: MarkdownRenderer, { srcDir, repository, seen }: Options): void => {
   md.core.ruler.push('page_links', ({ tokens, env, inlineMode }) => {
     if (inlineMode) return
     const { realPath, path }: MarkdownEnv = env
-    const page = relative(root, realPath ?? path)
+    const page = DOCS + relative(srcDir, realPath ?? path)
     const links = findLinks(tokens)
     const headings = tokens.filter(({ type }) => type === 'heading_open')
     seen.anchors.set(page, new Set(headings.map((heading) => heading.attrGet('id') ?? '')))

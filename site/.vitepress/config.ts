@@ -3,14 +3,16 @@ import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { slug } from 'github-slugger'
-import { defineConfig, type Plugin } from 'vitepress'
+import { defineConfig } from 'vitepress'
 import { showAsWritten } from '../as-written.ts'
 import { BASE } from '../base.ts'
-import { DOCS, findDeadLinks, findRepository, toIndexPage } from '../links.ts'
+import { findDeadLinks, findRepository, toIndexPage } from '../links.ts'
 import { toSidebar, toSitePath } from '../navigation.ts'
 import { rewriteLinks, type SeenPages } from '../page-links.ts'
+import { gatherPages } from '../pages.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
+const srcDir = gatherPages(root)
 const repository = findRepository(process.env)
 const seen: SeenPages = { links: new Map(), anchors: new Map() }
 
@@ -20,21 +22,11 @@ const CONTENTS = [
   { text: 'Internals', page: 'docs/internals/README.md', activeMatch: '^/internals/' },
 ]
 
-/** The pages are outside this package, and would look for Vue in the root's node_modules. */
-const resolveVueHere: Plugin = {
-  name: 'resolve-vue-here',
-  enforce: 'pre',
-  resolveId(id, importer, options) {
-    if (!/^vue($|\/)/.test(id) || !importer?.startsWith(join(root, DOCS))) return undefined
-    return this.resolve(id, join(root, 'site/package.json'), options)
-  },
-}
-
 export default defineConfig({
   title: 'Serfnode',
   description: 'The manual of Serfnode',
   base: BASE,
-  srcDir: join(root, DOCS),
+  srcDir,
   outDir: 'dist',
   cacheDir: '.cache',
   rewrites: toIndexPage,
@@ -49,14 +41,14 @@ export default defineConfig({
     anchor: { slugify: slug },
     config: (md) => {
       showAsWritten(md)
-      rewriteLinks(md, { root, repository, seen })
+      rewriteLinks(md, { srcDir, repository, seen })
     },
   },
 
   // VitePress's own check knows neither anchors nor the files outside docs/.
   ignoreDeadLinks: true,
   buildEnd: ({ logger }) => {
-    const exists = (file: string) => existsSync(join(root, file))
+    const exists = (file: string) => seen.anchors.has(file) || existsSync(join(root, file))
     const dead = findDeadLinks([...seen.links.values()].flat(), { anchors: seen.anchors, exists })
     if (dead.length > 0) throw new Error(`correct these links:\n${dead.sort().join('\n')}`)
     if (!repository)
@@ -80,7 +72,6 @@ export default defineConfig({
   },
 
   vite: {
-    plugins: [resolveVueHere],
     configFile: false,
     // The index of the search is one large file, which is loaded only when the search opens.
     build: { chunkSizeWarningLimit: 2_000 },

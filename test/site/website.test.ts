@@ -6,6 +6,7 @@ import { cp, mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { after, before, describe, type TestContext, test } from 'node:test'
+import { REFERENCE_GROUPS } from '../../scripts/docs/commands/groups.ts'
 import { programPath } from '../../scripts/setup/conda.ts'
 import { ROOT } from '../../scripts/setup/paths.ts'
 import { tryRun } from '../../scripts/setup/run.ts'
@@ -90,6 +91,7 @@ describe('the website', () => {
 
   test('has every page, and each link in its HTML leads to an element or to a file of the repository', () => {
     const pages = readdirSync(join(ROOT, 'docs'), { recursive: true, encoding: 'utf8' })
+      .concat(REFERENCE_GROUPS.map(({ file }) => `reference/${file}`))
       .filter((name) => name.endsWith('.md'))
       .map((name) => name.replace(/README\.md$/, 'index.md').replace(/\.md$/, '.html'))
     const html = new Map(pages.map((page) => [page, readFileSync(join(BUILT, page), 'utf8')]))

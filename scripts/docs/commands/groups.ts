@@ -4,7 +4,7 @@ import { COMPOSE_COMMANDS } from '../../../src/cli/compose/registry.ts'
 import { HELP_GROUPS } from '../../../src/cli/help/groups.ts'
 
 export type ReferenceGroup = {
-  /** In docs/reference. */
+  /** In reference/ of the website. */
   file: string
   title: string
   /** The page opens with this text and these command lines. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { cliReferencePages } from '../../../scripts/docs/commands/command-pages.ts'
+import { cliIndexPage, cliReferencePages } from '../../../scripts/docs/commands/command-pages.ts'
 import { globalOptions } from '../../../src/cli/compose/global-options.ts'
 import { ALIASES, COMMANDS } from '../../../src/cli/registry.ts'
 
@@ -56,4 +56,10 @@ test('the pages explain shared options once, and name each alias', () => {
     assert.equal(allText.split(`- \`${flags}\`:`).length, 2, flags)
   for (const alias of [...Object.keys(ALIASES), 'jobs'])
     assert.ok(allText.includes(`Alias: \`serfnode ${alias}\``), alias)
+})
+
+test('the index in docs/ names each command, and leads to its help', () => {
+  const index = cliIndexPage()
+  for (const name of names) assert.ok(index.includes(`\`${name.replace(/^compose /, '')}\``), name)
+  assert.match(index, /`serfnode help COMMAND`/)
 })
