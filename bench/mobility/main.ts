@@ -1,5 +1,9 @@
 // Counts the services that can leave their host, in a folder that has one folder for each Compose
-// project. docs/data/surviving-a-host.md has the method and the figures.
+// project. Run it as `node scripts/with-deps.mjs bench/mobility/main.ts FOLDER`.
+//
+// It deploys each project's default profiles on two simulated hosts, applies the rules of `move`, and edits
+// the project as `what-if` advises until nothing changes. No container runs, so the count does not show
+// that an app works after the change. A path that the project lacks counts as small.
 import { readdirSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { assessProject } from './assess-project.ts'

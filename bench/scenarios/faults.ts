@@ -9,7 +9,9 @@ import { faultFigureName } from '../pages/fault-times.ts'
 import type { Figure } from '../report/figure.ts'
 
 /** A standby copy would change the times of all other faults. The scenario `data` measures moves and copies. */
-const FAULTS = KINDS.filter((kind) => kind.type === 'fault').filter((kind) => !kind.needsStandby)
+export const FAULTS = KINDS.filter((kind) => kind.type === 'fault').filter(
+  (kind) => !kind.needsStandby,
+)
 const SEED = 1
 
 /** The fault alone, and if it may, at the host that has neither the database nor the singleton. */

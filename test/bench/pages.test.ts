@@ -11,8 +11,8 @@ import { SECTIONS } from '../../bench/pages/sections.ts'
 import { FAILURES_PAGE, renderPages } from '../../bench/pages/write-pages.ts'
 import { summarize } from '../../bench/report/summary.ts'
 import { SCENARIOS } from '../../bench/scenarios/all.ts'
+import { FAULTS } from '../../bench/scenarios/faults.ts'
 import { ROOT } from '../../scripts/setup/paths.ts'
-import { KINDS } from '../support/soak/kinds/all.ts'
 
 const results = await readResults()
 
@@ -34,8 +34,8 @@ describe('the generated pages', () => {
     assert.deepEqual(listed.toSorted(), SCENARIOS.map(({ name }) => name).toSorted())
   })
 
-  test('list every fault of the soak test on the page on failures', () => {
-    const faults = KINDS.flatMap(({ type, name }) => (type === 'fault' ? name : []))
+  test('list every fault that the benchmark times on the page on failures', () => {
+    const faults = FAULTS.map(({ name }) => name)
     const rows = listFaultRows(renderPages(results)[FAILURES_PAGE] ?? '')
     assert.deepEqual(rows.toSorted(), faults.toSorted())
   })

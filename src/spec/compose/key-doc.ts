@@ -19,7 +19,7 @@ export type SettingDoc = KeyDoc & {
   keys?: Readonly<Record<string, KeyDoc>>
   notes?: readonly string[]
   /** The title of the guide, and its path below docs/. */
-  guide?: readonly [title: string, path: string]
+  guide?: string
   /** The page of docs/reference with the exact rules. */
   rules: string
 }

@@ -17,9 +17,9 @@ services:
     notes: [
       'The file in the current folder also guards `host rm`, and `volume rm`, `forget`, `accept`, `export` and `import`. They have no `-f` or `--env-file`; use `COMPOSE_FILE` or `COMPOSE_ENV_FILES`.',
       '`config` works anywhere, and so do the other commands about the whole cluster, such as `ps`, `logs` and `leave`.',
-      'To use one file for several clusters, put the key into an override file, or take it from a variable. An empty value names no cluster.',
+      'An empty value names no cluster.',
     ],
-    guide: ['Teams and CI', 'deploy/teams-and-ci.md'],
+    guide: 'deploy/teams-and-ci.md',
     rules: 'contexts.md',
   },
   env_command: {
@@ -36,7 +36,7 @@ services:
     image: my_web
     environment:
       DB_PASSWORD: \${DB_PASSWORD:?}`,
-    guide: ['Files and secrets', 'deploy/files-and-secrets.md'],
+    guide: 'deploy/files-and-secrets.md',
     rules: 'compose-files.md',
   },
   reachable_from: {
@@ -55,7 +55,7 @@ services:
       'It opens all ports of the service, past the `basic_auth` and `allow` of its routes.',
       'A change recreates no container, and a rollback keeps the current list.',
     ],
-    guide: ['Networks and ports', 'deploy/networks.md'],
+    guide: 'deploy/networks.md',
     rules: 'networks.md',
   },
   on_cut: {
@@ -72,7 +72,6 @@ services:
       on_cut: majority`,
     notes: [
       'With two equal halves, a `majority` service stays as it is. So it takes three hosts to survive the death of one.',
-      'In an update of such a service, the old container stops before the new one starts.',
     ],
     rules: 'failures.md',
   },
@@ -125,7 +124,7 @@ networks:
     x-serfnode:
       subnet_pool: 10.98.0.0/16`,
     notes: ["Another pool recreates the network's containers, and keeps their volumes."],
-    guide: ['Networks', 'deploy/networks.md'],
+    guide: 'deploy/networks.md',
     rules: 'networks.md',
   },
 }

@@ -1,7 +1,7 @@
 import type { SettingDocs } from '../../../../src/spec/compose/key-doc.ts'
 import { MAX_PROJECT_HANDLERS } from '../../../../src/spec/service/project-handlers.ts'
 
-const guide = ['Cluster-aware apps', 'deploy/cluster-aware-apps.md'] as const
+const guide = 'deploy/cluster-aware-apps.md'
 
 export const CODE_DOCS: SettingDocs = {
   handlers: {

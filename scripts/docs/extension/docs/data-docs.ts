@@ -106,7 +106,7 @@ services:
           'In a service. Its commands reach a database outside the project, so no scratch copy can load its dump.',
       },
     },
-    guide: ['Back up and restore', 'data/backups.md'],
+    guide: 'data/backups.md',
     rules: 'backups.md',
   },
   databases: {
@@ -142,7 +142,6 @@ services:
       'A name has at most 63 bytes, and no control characters. No database may be called `template0`, `template1` or `serfnode_*`.',
       'No owner may be called `pg_*`, `public`, `none`, `patroni`, `patroni_replication` or `patroni_rewind`, or be the `POSTGRES_USER`.',
       'An owner of several databases needs the same password in each.',
-      '`backup restore db --database NAME` [restores one of them](backups.md#one-database).',
     ],
     rules: 'postgres-recipe.md',
   },
@@ -205,7 +204,7 @@ volumes:
   uploads:
     x-serfnode:
       replicated: true`,
-    guide: ['Replicate a volume', 'data/replicated-volumes.md'],
+    guide: 'data/replicated-volumes.md',
     rules: 'replicated-volumes.md',
   },
   standby: {
@@ -281,7 +280,7 @@ volumes:
       'All volumes of a service are copied together, with those of the services that share one. Give `standby` to one of them, or the same to each.',
       'It is refused for a volume with another driver or with `driver_opts`, and for a service with a writable folder or `mode: global`.',
     ],
-    guide: ['Standby copies', 'data/standby.md'],
+    guide: 'data/standby.md',
     rules: 'standby.md',
   },
 }

@@ -33,7 +33,7 @@ services:
       ...Object.fromEntries(ROUTE_KEY_LIST.map(({ writtenAs, doc }) => [writtenAs, doc])),
     },
     notes: ['An empty `allow` or `basic_auth` is an error, because it would admit everyone.'],
-    guide: ['HTTPS', 'deploy/https.md'],
+    guide: 'deploy/https.md',
     rules: 'ingress.md',
   },
   acme_dns: {
@@ -71,7 +71,7 @@ services:
           "The DNS resolvers through which lego finds the public zone and checks its record, such as `9.9.9.9`. Set it if the hosts' own resolver has an inner zone of the same name (split DNS).",
       },
     },
-    guide: ['HTTPS', 'deploy/https.md'],
+    guide: 'deploy/https.md',
     rules: 'ingress.md',
   },
 }

@@ -42,7 +42,7 @@ services:
       "Day and weekday combine as in Debian's cron. If one of them begins with `*`, both must match: `0 0 1-7 * */7` is the first Sunday of each month. Otherwise either is enough: `0 0 1,15 * 5` is the 1st, the 15th and every Friday.",
       'A scheduled job cannot have several replicas, `mode: global` or `autoscale`, and no service can depend on it.',
     ],
-    guide: ['Jobs', 'deploy/jobs.md'],
+    guide: 'deploy/jobs.md',
     rules: 'jobs.md',
   },
   autoscale: {
@@ -74,7 +74,7 @@ services:
     notes: [
       "It is refused for a job, and for a service with data, `mode: global`, a `container_name` or a fixed address. A `cpu` target above 90 % of the service's own CPU limit is refused too.",
     ],
-    guide: ['Scaling', 'deploy/scaling.md'],
+    guide: 'deploy/scaling.md',
     rules: 'placement.md',
   },
   alerts: {
@@ -111,7 +111,7 @@ services:
       'A URL begins with `https://` or `http://`. `https://USER:PASSWORD@...` sends basic authentication.',
       'An empty URL, as from an unset variable, causes a warning, and gets nothing.',
     ],
-    guide: ['Alerts', 'operate/alerts.md'],
+    guide: 'operate/alerts.md',
     rules: 'alerts.md',
   },
 }
