@@ -19,6 +19,13 @@ const MANUAL = [
 ]
 const read = (page: string): string => readFileSync(join(root, page), 'utf8')
 
+test('the whole manual has at most 100,000 words', () => {
+  const words = readdirSync(join(root, 'docs'), { recursive: true, encoding: 'utf8' })
+    .filter((name) => name.endsWith('.md'))
+    .flatMap((name) => read(`docs/${name}`).trim().split(/\s+/)).length
+  assert.ok(words <= 100_000, `${words} words: delete what a page repeats`)
+})
+
 test('the manual has at most 30,000 words outside the reference', () => {
   const guides = MANUAL.filter((page) => !page.startsWith('docs/reference/'))
   const words = guides.flatMap((page) => read(page).trim().split(/\s+/)).length

@@ -18,7 +18,7 @@ export type SettingDoc = KeyDoc & {
   /** By dotted path. List items and the entries of `handlers` add nothing to a path. */
   keys?: Readonly<Record<string, KeyDoc>>
   notes?: readonly string[]
-  /** The title of the guide, and its path below docs/. */
+  /** The path of the guide, below docs/. */
   guide?: string
   /** The page of docs/reference with the exact rules. */
   rules: string
