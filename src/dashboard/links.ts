@@ -86,10 +86,9 @@ export const openLinks = async (
     const engines = [docker, ...(host ? connectEngines(host, signal) : [])]
     return Promise.any(engines.map(async (engine) => locateMember(await engine, member.id))).catch(
       () => {
-        const command = `serfnode --host ssh://root@${member.addr} open --control`
         throw new DashboardError(
-          'conflict',
-          `${member.name} can be controlled only through the Docker engine of its host: ${command}`,
+          'no-answer',
+          `${member.name} is not running, or its Docker engine does not answer`,
         )
       },
     )

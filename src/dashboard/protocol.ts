@@ -4,7 +4,20 @@ import type { StatusLevel, TimelineEntry } from '../history/timeline.ts'
 import type { UsageMinute } from '../history/usage.ts'
 import type { NextStep } from '../lib/steps.ts'
 
-export type ActionVerb = 'restart' | 'scale' | 'rollback' | 'drain' | 'undrain'
+export const VERB_LABELS = {
+  restart: 'Restart',
+  scale: 'Scale',
+  rollback: 'Roll back',
+  drain: 'Drain',
+  undrain: 'Undrain',
+}
+
+export type ActionVerb = keyof typeof VERB_LABELS
+
+export const MAX_REPLICAS = 1_000
+
+/** `down`: it has failed, and `text` says why. */
+export type ActionOutcome = { id: number; title: string; level: StatusLevel; text: string }
 
 /** Without `host`, the port is on the machine that serves the dashboard. */
 export type PortLink = {
@@ -137,9 +150,11 @@ export type DashboardItem = {
   /** The latest standby copy of a service's volumes. */
   standby?: { host: string; taken: string } | undefined
   autoscaler?: DashboardAutoscaler | undefined
-  /** The newest comes first. */
+  /** The replicated volume whose copies a service keeps. */
+  volume?: string | undefined
   /** What to do about `facts`. */
   factSteps?: readonly NextStep[] | undefined
+  /** The newest comes first. */
   releases?: readonly DashboardRelease[] | undefined
   /** The name of its host. */
   where?: string | undefined
@@ -185,6 +200,8 @@ export type DashboardUpdate = {
   prefixAfterLoss?: string | undefined
   alerts?: DashboardAlerts | undefined
   risks?: DashboardRisks | undefined
+  /** The latest comes first. */
+  outcomes?: readonly ActionOutcome[]
 }
 
 export type ItemDetails = {
@@ -211,6 +228,22 @@ export type DashboardPreviousLogs = {
   notes: readonly string[]
 }
 
+export type DashboardBackups = {
+  /** Absent if it cannot be read. */
+  repository?:
+    | {
+        /** The time of the oldest backup that has everything. */
+        oldest: string | undefined
+        rehearsal: { time: string; has_failed: boolean } | undefined
+        /** The newest comes first. */
+        backups: readonly { id: string; time: string; isFaulty: boolean; details: string }[]
+      }
+    | undefined
+  /** In these, a database can return to any time. */
+  windows: readonly { service: string; from: string; until: string }[]
+  errors: readonly string[]
+}
+
 /** Compares as text, which keeps the nanoseconds of Docker's timestamps. */
 export const byTime = (a: { time: string }, b: { time: string }): number =>
   Number(a.time > b.time) - Number(a.time < b.time)
@@ -225,7 +258,7 @@ export type DashboardAction = {
 /** `refusal` says why the action cannot be run from here. */
 export type ActionPreview = {
   steps: readonly string[]
-  advice?: readonly NextStep[]
+  advice?: readonly NextStep[] | undefined
   refusal?: string | undefined
 }
 

@@ -1,16 +1,14 @@
 // @test tier=slow needs=chromium
 
 import assert from 'node:assert/strict'
-import { join } from 'node:path'
-import { after, before, describe, test } from 'node:test'
+import { describe, test } from 'node:test'
 import type { Page } from 'playwright-core'
-import { DIST } from '../../scripts/setup/paths.ts'
-import { serveDashboard } from '../../src/dashboard/server/serve-dashboard.ts'
 import { previousLog } from '../runtime/logs/previous-log.ts'
-import { findRegion, findViolations, openBrowser, regionText } from '../support/browser.ts'
-import { untilEqual, untilMatch } from '../support/eventually.ts'
+import { findRegion, findViolations, regionText } from '../support/browser.ts'
+import { untilEqual } from '../support/eventually.ts'
 import { FAILURE, ingressView, urlView, VALID } from '../views/ingress-fixture.ts'
-import { fakeCluster, SINCE } from './fake-cluster.ts'
+import { useDashboardPage } from './dashboard-page.ts'
+import { fakeCluster, logAt, SINCE } from './fake-cluster.ts'
 import { createShop, replica } from './shop-fixture.ts'
 
 const MARKUP = '<img src=x>'
@@ -55,15 +53,6 @@ const minutes = Array.from({ length: 38 }, (_, index) => ({
 }))
 const machine = { cores: 4, memory_total: 8e9, disk: { free: 30e9, total: 40e9 }, minutes }
 
-const logAt =
-  (...seconds: number[]) =>
-  () =>
-    seconds.map((second) => ({
-      time: `2027-01-15T08:00:0${second}Z`,
-      stream: 'stdout',
-      line: `line${second}`,
-    }))
-
 describe('the dashboard of a fake cluster, in a browser', () => {
   const shop = createShop()
   const cluster = fakeCluster(shop.members, {
@@ -80,42 +69,9 @@ describe('the dashboard of a fake cluster, in a browser', () => {
     '/children/web-3/logs': logAt(3),
     '/previous-logs': () => [previousLog({ hook: MARKUP, truncated: true }, MARKUP)],
   })
-  const end = new AbortController()
-  let browser: Awaited<ReturnType<typeof openBrowser>>
   let page: Page
-
-  const untilRegion = (region: string, text: RegExp) => untilMatch(regionText(page, region), text)
-  const visit = async (region: string, name: string): Promise<void> => {
-    await page.keyboard.press('Escape')
-    await findRegion(page, region).getByRole('link', { name, exact: true }).click()
-  }
-  /** The page is accessible, fits a phone, and has rendered no markup of the cluster. */
-  const assertSound = async (): Promise<void> => {
-    assert.deepEqual(await findViolations(page), [])
-    assert.equal(await page.evaluate('document.documentElement.scrollWidth'), 360)
-    assert.equal(await page.locator('img').count(), 0)
-  }
-
-  before(async () => {
-    const dashboard = await serveDashboard({
-      links: cluster.links,
-      listenAddress: { host: '127.0.0.1', port: 0 },
-      assetDir: join(DIST, 'page'),
-      mayControl: true,
-      commandPrefix: 'serfnode -c shop',
-      onAction: () => {},
-      signal: end.signal,
-    })
-    browser = await openBrowser()
-    page = await browser.window({
-      viewport: { width: 360, height: 700 },
-      permissions: ['clipboard-read', 'clipboard-write'],
-    })
-    await page.goto(dashboard.invite())
-  })
-  after(async () => {
-    end.abort()
-    await browser?.close()
+  const { untilRegion, visit, assertSound } = useDashboardPage(cluster.links, (opened) => {
+    page = opened
   })
 
   test("shows what one host's death would stop", async () => {
@@ -157,6 +113,10 @@ describe('the dashboard of a fake cluster, in a browser', () => {
     await untilRegion('Summary', /could not be renewed/)
     await untilRegion('Services', /https:\/\/longlong/)
     await assertSound()
+    for (const text of ['LONGLONG', `https://${name}/cart`]) {
+      await page.getByRole('searchbox').fill(text)
+      await untilEqual(() => page.getByRole('heading', { level: 3 }).allInnerTexts(), ['shop/web'])
+    }
     await visit('Services', 'shop/web')
     await untilRegion(
       'URLs',
@@ -195,7 +155,7 @@ describe('the dashboard of a fake cluster, in a browser', () => {
     })
     cluster.changed()
     await visit('Jobs', 'shop/backup')
-    await untilRegion('Summary', /^job shop\/backup has failed/)
+    await untilRegion('Summary', /^job shop\/backup has failed.* due at \w+ \d+ [\d:]+: exited/)
     await untilRegion('Schedule', /0 3 \* \* \* UTC Next run .*\(in \d+ days\)/)
     await untilRegion('Last runs', /failed on h2 · 4\.2 s · exit code 3 Output <img/)
     assert.equal(await page.getByRole('button', { name: '…' }).count(), 0)

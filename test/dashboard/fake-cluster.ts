@@ -103,3 +103,12 @@ export const fakeCluster = (
     },
   }
 }
+
+export const logAt =
+  (...seconds: number[]) =>
+  () =>
+    seconds.map((second) => ({
+      time: `2027-01-15T08:00:0${second}Z`,
+      stream: 'stdout',
+      line: `line${second}`,
+    }))

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
 import { describe, test } from 'node:test'
+import type { Member } from '../../src/api/client/api-types.ts'
 import { splitStream } from '../../src/api/client/stream-parsing.ts'
 import { parseListenAddress } from '../../src/cli/options/listen-address.ts'
 import type { DashboardItem, DashboardUpdate } from '../../src/dashboard/protocol.ts'
@@ -67,15 +68,16 @@ const startDashboard = async (
   const view = async () => {
     const response = await post('/news')
     const items = new Map<string, DashboardItem>()
+    let last: DashboardUpdate | null = null
     const follow = async () => {
       for await (const line of splitStream(response.setEncoding('utf8'), '\n')) {
-        for (const item of (JSON.parse(line) as DashboardUpdate | null)?.items ?? [])
-          items.set(item.id, item)
+        last = JSON.parse(line)
+        for (const item of last?.items ?? []) items.set(item.id, item)
       }
     }
     follow().catch(() => {})
     await untilEqual(() => items.has('child/a/app'), true)
-    return { items, leave: () => response.destroy() }
+    return { items, last: () => last, leave: () => response.destroy() }
   }
   return {
     nodes,
@@ -109,7 +111,7 @@ describe('the dashboard server', () => {
       { 'sec-fetch-site': 'cross-site' },
       { host: 'other.example' },
     ]
-    for (const path of ['/news', '/details', '/log', '/preview', '/act']) {
+    for (const path of ['/news', '/details', '/log', '/backups', '/preview', '/act', '/dismiss']) {
       const responses = await Promise.all(
         foreignHeaders.map((headers) => dashboard.post(path, {}, headers)),
       )
@@ -158,7 +160,7 @@ describe('the dashboard server', () => {
           (await dashboard.post('/act', { verb, id })).statusCode,
           mayControl ? 400 : 403,
         )
-      assert.deepEqual(dashboard.nodes.posted, mayControl ? ['/children/app/restart'] : [])
+      await untilEqual(() => dashboard.nodes.posted, mayControl ? ['/children/app/restart'] : [])
       assert.deepEqual(dashboard.actions, mayControl ? ['restart a/app'] : [])
     }
   })
@@ -186,6 +188,39 @@ describe('the dashboard server', () => {
       (await dashboard.post('/preview', { verb: 'scale', id: findScalable()?.id, replicas }))
         .statusCode
     assert.deepEqual([await scale(), await scale(1_001), await scale(2)], [400, 400, 200])
+  })
+
+  test('keeps the failure of an action for each page until it is dismissed, and prints it', async () => {
+    const { members, hosts, services } = createShop()
+    const answers = { '/hosts': () => hosts, '/projects': () => ({ services }) }
+    using dashboard = await startDashboard(fakeCluster([...members, member('a')], answers), true)
+    const first = await dashboard.view()
+    await dashboard.post('/act', { verb: 'scale', id: 'service/shop/web', replicas: 3 })
+    first.leave()
+    const { last } = await dashboard.view()
+    const shown = () => last()?.outcomes?.map(({ level, title, text }) => [level, title, text])
+    const failure = ['down', 'Scale shop/web to 3', 'the fake cluster has no engine']
+    await untilEqual(shown, [failure])
+    await dashboard.post('/act', { verb: 'restart', id: 'child/a/app' })
+    await untilEqual(shown, [['ok', 'Restart a/app', 'done'], failure])
+    await dashboard.post('/dismiss', { id: last()?.outcomes?.[1]?.id })
+    await untilEqual(shown, [['ok', 'Restart a/app', 'done']])
+    assert.equal(dashboard.actions[1], `scale shop/web=3 has failed: ${failure[2]}`)
+  })
+
+  test('refuses an action and its preview while no node answers', async () => {
+    let isDown = false
+    const node = (target: Member) => (isDown ? assert.fail('it is down') : nodeStatus(target))
+    using dashboard = await startDashboard(fakeCluster([member('a')], { '/node': node }), true)
+    const { last } = await dashboard.view()
+    isDown = true
+    await untilEqual(() => last()?.lost !== undefined, true)
+    for (const path of ['/preview', '/act'])
+      assert.deepEqual(
+        await json(await dashboard.post(path, { verb: 'restart', id: 'child/a/app' })),
+        { detail: 'nothing can be changed while no node answers' },
+      )
+    assert.deepEqual([dashboard.actions, dashboard.nodes.posted], [[], []])
   })
 
   test('queries no node while there is no viewer', async () => {

@@ -3,7 +3,7 @@ import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type BrowserContextOptions, chromium, type Page } from 'playwright-core'
-import { PATIENCE_MS } from './eventually.ts'
+import { PATIENCE_MS, untilMatch } from './eventually.ts'
 import { runLocally } from './lab/programs.ts'
 
 /** A root in PEM that the user has installed (`needs=certutil`), and the address of all names in `.test`. */
@@ -69,3 +69,18 @@ export const findRegion = (page: Page, name: string) => page.getByRole('region',
 /** The visible text of a region of the page, as one line. */
 export const regionText = (page: Page, name: string) => async (): Promise<string> =>
   (await findRegion(page, name).innerText()).replace(/\s+/g, ' ').trim()
+
+/** Presses a button of the dashboard, and confirms once its preview matches. Resolves to that preview. */
+export const confirmAction = async (
+  page: Page,
+  verb: string,
+  preview: RegExp,
+  replicas?: string,
+): Promise<string> => {
+  await page.getByRole('button', { name: `${verb}…`, exact: true }).click()
+  if (replicas) await page.getByRole('spinbutton').fill(replicas)
+  const text = await untilMatch(() => page.getByRole('dialog').innerText(), preview)
+  await page.getByRole('button', { name: verb, exact: true }).click()
+  await page.getByRole('dialog').waitFor({ state: 'detached' })
+  return text
+}

@@ -1,6 +1,6 @@
 import type { Member } from '../../api/client/api-types.ts'
 import { exchange } from '../../connect/api/exchange.ts'
-import { hostMembers, hostToQuery, machineAddress } from '../cluster-data.ts'
+import { hostMembers, machineAddress } from '../cluster-data.ts'
 import type { ClusterMonitor } from '../collect/monitor.ts'
 import { type ClusterLink, DashboardError, withDeadline } from '../link.ts'
 import type { DashboardAction, DashboardItem } from '../protocol.ts'
@@ -19,7 +19,14 @@ const openControlLink = (
   const hostNode =
     hosts.find(({ id }) => id === member.id) ??
     hosts.find((host) => machineAddress(host, data) === machineAddress(member, data))
-  return links.control(member, hostNode, signal)
+  return links.control(member, hostNode, signal).catch((error: unknown) => {
+    // Otherwise its engine was asked, or its address is that of a container.
+    if (hostNode || machineAddress(member, data) !== member.addr) throw error
+    throw new DashboardError(
+      'conflict',
+      `${member.name} can be controlled only through the Docker engine of its host: serfnode --host ssh://root@${member.addr} open --control`,
+    )
+  })
 }
 
 /** Rejects if the item's node cannot be controlled from here. A host always can. */
@@ -49,11 +56,9 @@ export const runAction = async (
       for await (const _ of exchange(link, path, { method: 'POST', signal: step }));
     })
   }
-  const host = hostToQuery(cluster.data)
-  if (!host) throw new DashboardError('conflict', 'no host is reachable')
   const replicaIds =
     action.verb === 'restart' ? restartTargets(item, cluster).map(({ id }) => id) : []
   await withDeadline(signal, STEP_TIMEOUT_MS * (1 + 2 * replicaIds.length), async (step) =>
-    runHostAction(action, replicaIds, await cluster.links.operate(host, step)),
+    runHostAction(action, replicaIds, await cluster.operate(step)),
   )
 }

@@ -1,40 +1,39 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
-import type { ActionPreview, ActionVerb, DashboardAction, DashboardItem } from '../protocol.ts'
+import {
+  type ActionPreview,
+  type ActionVerb,
+  type DashboardAction,
+  type DashboardItem,
+  MAX_REPLICAS,
+  VERB_LABELS,
+} from '../protocol.ts'
 import { Steps } from './command-text.tsx'
 import { postJson, usePolling } from './requests.ts'
 
-const VERB_LABELS: Record<ActionVerb, string> = {
-  restart: 'Restart',
-  scale: 'Scale',
-  rollback: 'Roll back',
-  drain: 'Drain',
-  undrain: 'Undrain',
-}
+type ActionsProps = { item: DashboardItem; isLive: boolean }
 
-type ConfirmDialogProps = {
-  item: DashboardItem
-  verb: ActionVerb
-  onEnd(action?: DashboardAction): void
-}
-
-/** Previews an action and asks for confirmation. */
+/** Previews an action and asks for confirmation. It closes when `serfnode open` has begun the action. */
 const ConfirmDialog = ({
   item: { id, name, parts, previous },
+  isLive,
   verb,
-  onEnd,
-}: ConfirmDialogProps) => {
+  onClose,
+}: ActionsProps & { verb: ActionVerb; onClose(): void }) => {
   const dialog = useRef<HTMLDialogElement>(null)
   const [count, setCount] = useState(`${parts?.length}`)
-  const [loaded, setLoaded] = useState<ActionPreview & { count: string }>()
-  // The version when the dialog opened, so that the rollback is refused if it has changed since.
-  const [version] = useState(previous)
+  const [loaded, setLoaded] = useState<ActionPreview & { subject: string }>()
+  const [sending, setSending] = useState<{ error?: string }>()
   const action: DashboardAction = {
-    version,
     verb,
     id,
+    version: previous,
     ...(verb === 'scale' && count !== '' && { replicas: Number(count) }),
   }
-  const preview = loaded?.count === count ? loaded : undefined
+  // Only a preview of this very action can be confirmed.
+  const subject = JSON.stringify([action, parts, isLive])
+  const preview = loaded?.subject === subject ? loaded : undefined
+  const isReady = preview && preview.refusal === undefined && (!sending || 'error' in sending)
+  const refusal = preview?.refusal ?? sending?.error
 
   useLayoutEffect(() => dialog.current?.showModal(), [])
   // The cluster may change while the dialog is open.
@@ -42,22 +41,23 @@ const ConfirmDialog = ({
     3_000,
     async (signal) => {
       const response = await postJson<ActionPreview>('/preview', action, signal).catch(
-        ({ message }: Error) => ({
-          steps: [],
-          refusal: message,
-        }),
+        ({ message }: Error) => ({ steps: [], refusal: message }),
       )
-      if (!signal.aborted) setLoaded({ ...response, count })
+      if (!signal.aborted) setLoaded({ ...response, subject })
     },
-    [count],
+    [subject],
   )
 
+  const confirm = (): void => {
+    if (!isReady) return
+    setSending({})
+    postJson('/act', action).then(
+      () => dialog.current?.close(),
+      ({ message }: Error) => setSending({ error: `${VERB_LABELS[verb]} has failed: ${message}` }),
+    )
+  }
   return (
-    <dialog
-      ref={dialog}
-      aria-labelledby="question"
-      onClose={() => onEnd(dialog.current?.returnValue ? action : undefined)}
-    >
+    <dialog ref={dialog} aria-labelledby="question" onClose={onClose}>
       <h2 id="question">
         {VERB_LABELS[verb]} {name}
       </h2>
@@ -67,9 +67,10 @@ const ConfirmDialog = ({
           <input
             type="number"
             min={0}
-            max={1000}
+            max={MAX_REPLICAS}
             value={count}
             onInput={(event) => setCount(event.currentTarget.value)}
+            onKeyDown={({ key }) => key === 'Enter' && confirm()}
           />
         </label>
       )}
@@ -81,18 +82,13 @@ const ConfirmDialog = ({
           ))}
         </ul>
         <Steps steps={preview?.advice} />
-        {preview?.refusal && <p class="card warn">{preview.refusal}</p>}
+        {refusal && <p class="card warn">{refusal}</p>}
       </div>
       <div class="row">
         <button type="button" onClick={() => dialog.current?.close()}>
           Cancel
         </button>
-        <button
-          type="button"
-          class="main"
-          disabled={!preview || preview.refusal !== undefined}
-          onClick={() => dialog.current?.close('yes')}
-        >
+        <button type="button" class="main" disabled={!isReady} onClick={confirm}>
           {VERB_LABELS[verb]}
         </button>
       </div>
@@ -100,28 +96,16 @@ const ConfirmDialog = ({
   )
 }
 
-export const Actions = ({ item }: { item: DashboardItem }) => {
+export const Actions = (props: ActionsProps) => {
   const [verb, setVerb] = useState<ActionVerb>()
-  const [outcome, setOutcome] = useState('')
-  const onEnd = (action?: DashboardAction): void => {
-    setVerb(undefined)
-    if (!action) return
-    const report = (text: string) => setOutcome(`${VERB_LABELS[action.verb]}: ${text}`)
-    report('in progress')
-    postJson('/act', action).then(
-      () => report('the cluster has accepted the request'),
-      ({ message }: Error) => report(`failed: ${message}`),
-    )
-  }
   return (
     <div class="row">
-      {item.verbs?.map((available) => (
+      {props.item.verbs?.map((available) => (
         <button key={available} type="button" onClick={() => setVerb(available)}>
           {VERB_LABELS[available]}…
         </button>
       ))}
-      <span aria-live="polite">{outcome}</span>
-      {verb && <ConfirmDialog item={item} verb={verb} onEnd={onEnd} />}
+      {verb && <ConfirmDialog {...props} verb={verb} onClose={() => setVerb(undefined)} />}
     </div>
   )
 }

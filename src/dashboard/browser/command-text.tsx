@@ -2,7 +2,7 @@ import { createContext } from 'preact'
 import { useContext, useRef, useState } from 'preact/hooks'
 import { aimCommand, formatSteps, type NextStep } from '../../lib/steps.ts'
 import { describeLoss, isPlainCommand } from '../commands.ts'
-import { formatTime, StatusIcon } from './components.tsx'
+import { StatusIcon } from './components.tsx'
 
 const FEEDBACK_MS = 2_000
 
@@ -46,7 +46,7 @@ const Step = ({ step }: { step: NextStep }) => {
       {warning && (
         <strong class="loss">
           <StatusIcon level="warn" />
-          {warning.replace(/\d{4}-\d\d-\d\dT[\d:]+Z/g, formatTime)}
+          {warning}
         </strong>
       )}
     </>

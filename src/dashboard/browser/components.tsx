@@ -66,11 +66,15 @@ export const formatRestarts = ({ restarts }: DashboardItem): string =>
 const TIME_FORMAT = new Intl.DateTimeFormat(undefined, { timeStyle: 'medium', hourCycle: 'h23' })
 const DATE_FORMAT = new Intl.DateTimeFormat(undefined, { month: 'short', day: 'numeric' })
 
+export const formatDateTime = (time: string | number): string =>
+  `${DATE_FORMAT.format(new Date(time))} ${TIME_FORMAT.format(new Date(time))}`
+
 /** Includes the date, unless it is today. */
 export const formatTime = (time: string | number): string => {
   const date = new Date(time)
   if (Number.isNaN(date.getTime())) return ''
-  return `${date.toDateString() === new Date().toDateString() ? '' : `${DATE_FORMAT.format(date)} `}${TIME_FORMAT.format(date)}`
+  const isToday = date.toDateString() === new Date().toDateString()
+  return isToday ? TIME_FORMAT.format(date) : formatDateTime(time)
 }
 
 export const formatDuration = (ms: number): string => {

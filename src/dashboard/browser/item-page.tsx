@@ -3,6 +3,7 @@ import { useRef, useState } from 'preact/hooks'
 import { isProblem } from '../../history/timeline.ts'
 import type { DashboardItem, ItemDetails, PortLink } from '../protocol.ts'
 import { Actions } from './actions.tsx'
+import { Backups } from './backups.tsx'
 import { Steps } from './command-text.tsx'
 import { Chip, formatRestarts, Gauges, Section, StatusIcon, useShowMore } from './components.tsx'
 import { hasPreviousLogs, Log } from './log.tsx'
@@ -10,7 +11,7 @@ import { Autoscaling, JobRuns, StandbyAge } from './policies.tsx'
 import { Relations } from './relations.tsx'
 import { Releases } from './releases.tsx'
 import { postJson, usePolling } from './requests.ts'
-import { byUrgency, type DashboardState, displayKind, getItems } from './state.ts'
+import { byUrgency, type DashboardState, displayKind, getItems, isLive } from './state.ts'
 import { StatusDetails } from './summary.tsx'
 import { Timeline } from './timeline.tsx'
 import { Urls } from './urls.tsx'
@@ -58,7 +59,7 @@ const Parts = ({ parent, parts }: { parent: DashboardItem; parts: readonly Dashb
 
 export const ItemPage = ({
   item,
-  dashboard: { items, moments },
+  dashboard,
 }: {
   item: DashboardItem
   dashboard: DashboardState
@@ -76,6 +77,7 @@ export const ItemPage = ({
     gauges,
     releases = [],
   } = item
+  const { items, moments } = dashboard
   const [details, setDetails] = useState<ItemDetails>()
   usePolling(5_000, async (signal) => setDetails(await postJson('/details', { id }, signal)), [id])
   const [parents, parts] = [
@@ -114,7 +116,7 @@ export const ItemPage = ({
         </h1>
         <StatusDetails item={item} items={items} />
         <StandbyAge item={item} />
-        <Actions item={item} />
+        <Actions item={item} isLive={isLive(dashboard)} />
       </section>
       <div class="columns">
         <div>
@@ -124,6 +126,7 @@ export const ItemPage = ({
             </Section>
           )}
           {item.urls && <Urls urls={item.urls} />}
+          {job?.backup && <Backups item={item} />}
           {job && <JobRuns job={job} />}
           {parts.length > 0 && <Parts parent={item} parts={parts} />}
           {autoscaler && <Autoscaling autoscaler={autoscaler} />}

@@ -1,17 +1,10 @@
+import { splitAtMatch } from '../format.ts'
 import type { DashboardLogLine } from '../protocol.ts'
 import { formatTime } from './components.tsx'
 
 const highlight = (line: string, search: string) => {
-  const index = search ? line.toLowerCase().indexOf(search.toLowerCase()) : -1
-  return index < 0 ? (
-    line
-  ) : (
-    <>
-      {line.slice(0, index)}
-      <mark>{line.slice(index, index + search.length)}</mark>
-      {line.slice(index + search.length)}
-    </>
-  )
+  const [before = line, match, after] = splitAtMatch(line, search) ?? []
+  return [before, match && <mark key="match">{match}</mark>, after]
 }
 
 export const LogLine = ({

@@ -1,11 +1,13 @@
 import type { VNode } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { byTime, type DashboardItem, type DashboardLogLine } from '../protocol.ts'
+import { choose, useChoice } from './address.ts'
 import { Section } from './components.tsx'
 import { LogBox } from './log-box.tsx'
 import { LogLine } from './log-line.tsx'
 import { PreviousLog } from './previous-log.tsx'
 import { streamJson, usePolling } from './requests.ts'
+import { SearchBox } from './search-box.tsx'
 
 const MAX_LINES = 500
 const SEARCH_DEBOUNCE_MS = 250
@@ -18,10 +20,10 @@ export const hasPreviousLogs = ({ kind }: DashboardItem): boolean =>
 /** Follows the log of an item. It stops scrolling while it is paused or scrolled up. */
 export const Log = ({ item, isLive }: { item: DashboardItem; isLive: boolean }) => {
   const { id, kind, name } = item
-  const [wantsPrevious, setWantsPrevious] = useState(false)
-  const showsPrevious = wantsPrevious || !isLive
-  const [typed, setTyped] = useState('')
-  const [search, setSearch] = useState('')
+  const previous = useChoice('previous')
+  const showsPrevious = (previous !== undefined && hasPreviousLogs(item)) || !isLive
+  const typed = useChoice('search') ?? ''
+  const [search, setSearch] = useState(typed)
   const [rows, setRows] = useState<readonly Row[]>([])
   const [pausedRows, setPausedRows] = useState<readonly Row[]>()
   const box = useRef<HTMLDivElement>(null)
@@ -69,26 +71,20 @@ export const Log = ({ item, isLive }: { item: DashboardItem; isLive: boolean }) 
   return (
     <Section title={`Log of ${name}`}>
       <div class="row">
-        <input
-          type="search"
-          aria-label="Search the log"
-          placeholder="Search the log ( / )"
-          maxLength={200}
-          onInput={(event) => setTyped(event.currentTarget.value)}
-        />
+        <SearchBox label="Search the log" />
         {!showsPrevious && (
           <button type="button" onClick={() => setPausedRows(pausedRows ? undefined : rows)}>
             {pausedRows ? 'Follow' : 'Pause'}
           </button>
         )}
         {isLive && hasPreviousLogs(item) && (
-          <button type="button" onClick={() => setWantsPrevious(!wantsPrevious)}>
-            {wantsPrevious ? 'Current containers' : 'Previous containers'}
+          <button type="button" onClick={() => choose('previous', showsPrevious ? undefined : '')}>
+            {showsPrevious ? 'Current containers' : 'Previous containers'}
           </button>
         )}
       </div>
       {showsPrevious ? (
-        <PreviousLog id={id} search={search} />
+        <PreviousLog id={id} container={previous} search={search} />
       ) : (
         <LogBox
           lines={(pausedRows ?? rows).map(({ element }) => element)}

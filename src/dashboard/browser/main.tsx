@@ -1,23 +1,25 @@
 import { render } from 'preact'
 import { useEffect, useMemo } from 'preact/hooks'
+import { usePage } from './address.ts'
 import { CommandPrefix } from './command-text.tsx'
 import { itemHref, StatusIcon } from './components.tsx'
 import { ItemPage } from './item-page.tsx'
+import { Outcomes } from './outcomes.tsx'
 import { Overview } from './overview.tsx'
-import { logIn, useEvent } from './requests.ts'
-import { useDashboardState } from './state.ts'
+import { logIn } from './requests.ts'
+import { isLive, useDashboardState } from './state.ts'
 import { Summary, summarize } from './summary.tsx'
 
 const App = () => {
   const dashboard = useDashboardState()
-  const { cluster, via, mayControl, items, phase, lost } = dashboard
-  const hash = useEvent('hashchange', () => (location.hash.length > 2 ? location.hash : ''))
+  const { cluster, via, mayControl, items, phase } = dashboard
+  const hash = usePage()
   const item = useMemo(
     () => hash && [...items.values()].find(({ id }) => itemHref(id) === hash),
     [hash, items],
   )
   const summary = summarize(dashboard)
-  const isLive = phase === 'live' && !lost
+  const isGrey = !isLive(dashboard)
 
   useEffect(() => {
     document.title = phase === 'connecting' ? 'Serfnode' : `${summary.text} · Serfnode`
@@ -44,13 +46,14 @@ const App = () => {
         )}
       </header>
       <main>
-        {hash && !item && isLive && (
+        <Outcomes outcomes={dashboard.outcomes} />
+        {hash && !item && !isGrey && (
           <p class="card">This item is not in the cluster at the moment.</p>
         )}
-        {(!item || (!isLive && phase !== 'connecting')) && (
+        {(!item || (isGrey && phase !== 'connecting')) && (
           <Summary summary={summary} dashboard={dashboard} />
         )}
-        <div class={isLive ? '' : 'stale'}>
+        <div class={isGrey ? 'stale' : ''}>
           {item ? (
             <ItemPage key={item.id} item={item} dashboard={dashboard} />
           ) : (
@@ -63,9 +66,9 @@ const App = () => {
 }
 
 addEventListener('keydown', (event) => {
-  if (event.target instanceof HTMLInputElement || document.querySelector('dialog')) return
+  if (document.querySelector('dialog')) return
   if (event.key === 'Escape') location.hash = '#/'
-  if (event.key !== '/') return
+  if (event.key !== '/' || event.target instanceof HTMLInputElement) return
   event.preventDefault()
   document.querySelector<HTMLElement>('[type=search]')?.focus()
 })

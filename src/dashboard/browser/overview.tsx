@@ -1,10 +1,12 @@
 import type { VNode } from 'preact'
-import { useMemo, useState } from 'preact/hooks'
+import { useMemo } from 'preact/hooks'
 import type { DashboardItem } from '../protocol.ts'
+import { useChoice } from './address.ts'
 import { Chip, formatRestarts, Gauges, itemHref, Section, StatusIcon } from './components.tsx'
 import { Alerts, Schedule, StandbyAge } from './policies.tsx'
 import { listReleases, Releases } from './releases.tsx'
 import { Risks } from './risks.tsx'
+import { SearchBox } from './search-box.tsx'
 import { byUrgency, type DashboardState, displayKind, getItems, type ItemMap } from './state.ts'
 import { Timeline } from './timeline.tsx'
 import { CardUrls } from './urls.tsx'
@@ -12,6 +14,7 @@ import { CardUrls } from './urls.tsx'
 const GROUPS = [
   ['Hosts', ['host']],
   ['Services', ['service', 'role']],
+  ['Replicated volumes', ['volume']],
   ['Jobs', ['job']],
   ['Nodes', ['node']],
 ] as const
@@ -35,6 +38,7 @@ const Card = ({ item, allParts }: { item: DashboardItem; allParts: readonly Dash
       </h3>
       <p class="quiet">
         {kind === 'role' && 'role, '}
+        {item.volume && `${item.volume} `}
         {state}
         {where && ` · ${where}`}
         {address && ` · ${address}`}
@@ -71,7 +75,10 @@ const renderCard = (item: DashboardItem, items: ItemMap): VNode => {
 }
 
 const Groups = ({ items, filter }: { items: ItemMap; filter: string }) => {
-  const matches = ({ name }: DashboardItem): boolean => name.toLowerCase().includes(filter)
+  // A pasted URL may go on after that of its service.
+  const matches = ({ name, address = '', volume = '', urls = [] }: DashboardItem): boolean =>
+    [name, address, volume].some((text) => text.toLowerCase().includes(filter)) ||
+    urls.some(({ url }) => url.toLowerCase().includes(filter) || filter.startsWith(`${url}/`))
   const groups = GROUPS.flatMap(([title, kinds]) => {
     const members = [...items.values()]
       .filter(
@@ -96,7 +103,7 @@ const Groups = ({ items, filter }: { items: ItemMap; filter: string }) => {
       </Section>
     )
   })
-  return groups.length > 0 ? groups : <p>No name matches.</p>
+  return groups.length > 0 ? groups : <p>Nothing matches.</p>
 }
 
 export const Overview = ({
@@ -104,7 +111,7 @@ export const Overview = ({
 }: {
   dashboard: DashboardState
 }) => {
-  const [filter, setFilter] = useState('')
+  const filter = useChoice('search') ?? ''
   const releases = useMemo(() => listReleases(items), [items])
   const groups = useMemo(
     () => <Groups items={items} filter={filter.trim().toLowerCase()} />,
@@ -113,12 +120,7 @@ export const Overview = ({
   return (
     <div class="columns">
       <div>
-        <input
-          type="search"
-          aria-label="Find by name"
-          placeholder="Find by name ( / )"
-          onInput={(event) => setFilter(event.currentTarget.value)}
-        />
+        <SearchBox label="Find by name or URL" />
         {groups}
       </div>
       <div>

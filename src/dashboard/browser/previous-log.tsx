@@ -1,37 +1,44 @@
-import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { splitAtMatch } from '../format.ts'
 import type { DashboardPreviousLogs } from '../protocol.ts'
+import { choose } from './address.ts'
 import { formatTime } from './components.tsx'
 import { LogBox } from './log-box.tsx'
 import { LogLine } from './log-line.tsx'
-import { postJson } from './requests.ts'
+import { postJson, usePolling } from './requests.ts'
+
+type PreviousLogProps = { id: string; container: string | undefined; search: string }
 
 /** The log of one replaced or failed container of an item, at first of the newest. */
-export const PreviousLog = ({ id, search }: { id: string; search: string }) => {
-  const [container, setContainer] = useState<string>()
+export const PreviousLog = ({ id, container, search }: PreviousLogProps) => {
   const [logs, setLogs] = useState<DashboardPreviousLogs>()
   const [status, setStatus] = useState('Loading…')
   const box = useRef<HTMLDivElement>(null)
 
-  useEffect(() => {
-    const request = new AbortController()
-    setStatus('Loading…')
-    postJson<DashboardPreviousLogs>('/previous-logs', { id, container }, request.signal).then(
-      (response) => {
-        setLogs(response)
-        setStatus(response.shown ? '' : 'No replaced or failed container was found.')
-      },
-      (error: Error) =>
-        request.signal.aborted || setStatus(`The logs are unavailable: ${error.message}`),
-    )
-    return () => request.abort()
-  }, [id, container])
+  usePolling(
+    5_000,
+    async (signal) => {
+      try {
+        const read = await postJson<DashboardPreviousLogs>(
+          '/previous-logs',
+          { id, container: container || undefined },
+          signal,
+        )
+        setLogs(read)
+        setStatus(read.shown ? '' : 'No replaced or failed container was found.')
+        // A newer container joins the list, and does not replace the log that is being read.
+        if (read.shown && container === '' && !signal.aborted) choose('previous', read.shown)
+      } catch (error) {
+        if (!signal.aborted) setStatus(`The logs are unavailable: ${(error as Error).message}`)
+      }
+    },
+    [id, container],
+  )
   useLayoutEffect(() => {
     if (box.current) box.current.scrollTop = box.current.scrollHeight
-  }, [logs, search])
+  }, [logs?.shown, status, search])
 
-  const lines = (status || !logs ? [] : logs.lines).filter(({ line }) =>
-    line.toLowerCase().includes(search.toLowerCase()),
-  )
+  const lines = (status || !logs ? [] : logs.lines).filter(({ line }) => splitAtMatch(line, search))
   return (
     <>
       {logs?.shown && (
@@ -39,7 +46,10 @@ export const PreviousLog = ({ id, search }: { id: string; search: string }) => {
           class="containers"
           aria-label="Container"
           value={(status && container) || logs.shown}
-          onChange={(event) => setContainer(event.currentTarget.value)}
+          onChange={(event) => {
+            setStatus('Loading…')
+            choose('previous', event.currentTarget.value)
+          }}
         >
           {logs.containers.map(({ id, label, ended }) => (
             <option key={id} value={id}>

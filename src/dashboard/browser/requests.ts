@@ -1,7 +1,11 @@
 import { type Inputs, useEffect, useState } from 'preact/hooks'
+import { replaceUtcTimes } from '../format.ts'
+import { formatDateTime } from './components.tsx'
 
 /** `serfnode open` responded with an error status. */
 export class RejectedRequestError extends Error {}
+
+const parse = <T>(json: string): T => replaceUtcTimes(JSON.parse(json), formatDateTime) as T
 
 const post = async (path: string, body: object, signal?: AbortSignal): Promise<Response> => {
   const headers = {
@@ -13,13 +17,16 @@ const post = async (path: string, body: object, signal?: AbortSignal): Promise<R
     headers,
     body: JSON.stringify(body),
     signal,
+  }).catch((cause: unknown) => {
+    throw new Error('serfnode open has exited or cannot be reached', { cause })
   })
-  if (!response.ok) throw new RejectedRequestError((await response.json()).detail)
+  if (!response.ok)
+    throw new RejectedRequestError(parse<{ detail: string }>(await response.text()).detail)
   return response
 }
 
 export const postJson = async <T>(path: string, body: object, signal?: AbortSignal): Promise<T> =>
-  (await post(path, body, signal)).json()
+  parse(await (await post(path, body, signal)).text())
 
 /** Yields each line of an NDJSON response. */
 export async function* streamJson<T>(
@@ -34,7 +41,7 @@ export async function* streamJson<T>(
   for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
     const lines = (rest + chunk.value).split('\n')
     rest = lines.pop() ?? ''
-    for (const line of lines) yield JSON.parse(line)
+    for (const line of lines) yield parse(line)
   }
 }
 

@@ -67,10 +67,14 @@ export const useDashboardState = (): DashboardState => {
   return dashboard
 }
 
+/** Otherwise the page is grey. */
+export const isLive = ({ phase, lost }: DashboardState): boolean => phase === 'live' && !lost
+
 export const getItems = (items: ItemMap, ids: readonly string[] = []): DashboardItem[] =>
   ids.flatMap((id) => items.get(id) ?? [])
 
-export const displayKind = ({ kind, job }: DashboardItem) => (job ? 'job' : kind)
+export const displayKind = ({ kind, job, volume }: DashboardItem) =>
+  job ? 'job' : volume ? 'volume' : kind
 
 const { compare } = new Intl.Collator('en', { numeric: true })
 

@@ -52,10 +52,12 @@ export const summarize = ({
   const first = allItems.find(
     ({ kind, level }) => level === 'busy' && TOP_LEVEL_KINDS.includes(kind),
   )
-  const counts = (['host', 'service', 'job', 'replica', 'node'] as const).flatMap((kind) => {
-    const { length } = allItems.filter((item) => displayKind(item) === kind)
-    return length > 0 ? pluralize(length, kind) : []
-  })
+  const counts = (['host', 'service', 'volume', 'job', 'replica', 'node'] as const).flatMap(
+    (kind) => {
+      const { length } = allItems.filter((item) => displayKind(item) === kind)
+      return length > 0 ? pluralize(length, kind) : []
+    },
+  )
   if (!first && allItems.some(({ overload }) => overload))
     return withoutProblems('warn', UNDER_LOAD, counts.join(' · '))
   return withoutProblems(

@@ -3,7 +3,7 @@ import { createWaker } from '../../lib/async.ts'
 import { createFeed } from '../../lib/feed.ts'
 import { pause } from '../../lib/time.ts'
 import { emptyClusterData, hostToQuery, isAlive } from '../cluster-data.ts'
-import { type ClusterLink, DashboardError, type NodeLinks } from '../link.ts'
+import { type ClusterLink, DashboardError, type HostAccess, type NodeLinks } from '../link.ts'
 import { buildModel, type DashboardModel } from '../model/model.ts'
 import { toRootCause } from '../plain-text.ts'
 import type { DashboardItem, DashboardUpdate } from '../protocol.ts'
@@ -90,7 +90,12 @@ export const createClusterMonitor = (links: NodeLinks, signal: AbortSignal) => {
       }
       return feed.read(until)
     },
-    // The next three throw DashboardError.
+    // The rest throw DashboardError.
+    operate: (until: AbortSignal): Promise<HostAccess> => {
+      const host = hostToQuery(data)
+      if (host) return links.operate(host, until)
+      throw new DashboardError('conflict', 'no host is reachable')
+    },
     link: (): ClusterLink => {
       if (link) return link
       throw new DashboardError('no-answer', 'no node is reachable')

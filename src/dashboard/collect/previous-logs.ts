@@ -33,6 +33,8 @@ export const fetchPreviousLogs = async (
     .filter((log) => number === undefined || log.number === Number(number))
     .reverse()
   const shown = (listed.find((log) => log.id === container) ?? listed[0])?.id
+  if (shown && container && shown !== container)
+    notes.push('The log that you chose is not available. This is the newest one.')
   const [log] = shown ? await reader.query({ id: shown }) : []
   return {
     containers: listed.map(toChoice),

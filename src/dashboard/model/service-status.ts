@@ -2,6 +2,7 @@ import { serviceKeyOf } from '../../lib/replica-key.ts'
 import type { ReplicaView } from '../../views/placement-view.ts'
 import type { JobView } from '../../views/policy-views.ts'
 import type { ServiceView } from '../../views/service-view.ts'
+import { describeWholeCopies } from '../../views/text/describe-copies.ts'
 import type { DashboardItem } from '../protocol.ts'
 import { faultStatus, type ModelContext } from './faults.ts'
 import { causedBy, type ItemStatus, oldestProblem, statePhrase } from './item-status.ts'
@@ -46,12 +47,12 @@ const scheduleStatus = ({ service, replicas, job }: ServiceSubject): ItemStatus 
 
 /** The diagnosis alone judges health. It leaves out what a user has stopped or paused, which is shown all the same. */
 const activityStatus = ({
-  service: { state, run },
+  service: { state, run, copies_of },
   replicas,
   parts,
 }: ServiceSubject): ItemStatus => {
   const ready = replicas.filter((replica) => replica.ready).length
-  const readiness = `has ${ready} of ${replicas.length} ready`
+  const readiness = `has ${copies_of ? describeWholeCopies(ready) : `${ready} of ${replicas.length} ready`}`
   const halted = parts.find((part) => ['stopped', 'paused'].map(statePhrase).includes(part.state))
   if (halted) {
     const phrase = state === 'stopped' && ready === 0 ? 'is stopped' : readiness

@@ -13,7 +13,6 @@ import {
 import type { HostView, ReplicaView } from '../../views/placement-view.ts'
 import type { VersionView } from '../../views/replica-details.ts'
 import type { ServiceView } from '../../views/service-view.ts'
-import { describeWholeCopies } from '../../views/text/describe-copies.ts'
 import { hostState } from '../../views/text/machines.ts'
 import { formatRelease, releaseId } from '../../views/text/release-id.ts'
 import { replicaName } from '../../views/text/replica-labels.ts'
@@ -135,7 +134,10 @@ const replicaStatus = (
       steps: faults.get(`host/${host.id}`)?.[0]?.steps ?? steps,
     }
   }
-  if (status) return { ...containerItemStatus(status, since, state), ...(steps && { steps }) }
+  if (status) {
+    const own = { ...containerItemStatus(status, since, state), ...(steps && { steps }) }
+    return replica.copy_of ? { ...own, ...copyStatus(replica, own) } : own
+  }
   if (state === 'running') return { level: 'ok', state: statePhrase(state) }
   if (state === 'stopped') return { level: 'warn', state: statePhrase(state), reason: stuck }
   if (!stuck) return { level: 'busy', state: statePhrase(state) }
@@ -147,6 +149,12 @@ const replicaStatus = (
     steps: steps ?? toSteps('Add or undrain a host that fits, or change the Compose file.'),
   }
 }
+
+/** The health check of a copy says what it does until it is whole. */
+const copyStatus = ({ ready, status }: ReplicaView, { level, reason }: ItemStatus) =>
+  ready && level === 'ok'
+    ? { state: 'is whole' }
+    : { reason: reason ?? (status?.state === 'running' ? status.health?.output : undefined) }
 
 const serviceItem = (
   service: ServiceView,
@@ -175,6 +183,7 @@ const serviceItem = (
     lines: service.trouble?.lines,
     ...serviceStatus({ service, replicas, parts, job }, context),
     restarts,
+    volume: service.copies_of,
     standby: hosts && findStandby(hosts, name),
     urls: listServiceUrls(hosts?.ingress, service, replicas),
     autoscaler: hosts?.autoscalers?.find(isOwn),
@@ -184,9 +193,7 @@ const serviceItem = (
     facts: toFacts({
       'Managed by': isSystem && 'Serfnode, for as long as any service has a URL',
       Image: formatVersion(service),
-      Copies:
-        service.copies_of !== undefined &&
-        `${service.copies_of} has ${describeWholeCopies(service.ready)}`,
+      'Copies of': service.copies_of,
       Members:
         service.members_needed !== undefined &&
         !service.copies_of &&
@@ -200,7 +207,7 @@ const serviceItem = (
     previous: previous?.version,
     verbs: [
       'restart',
-      ...(isGlobal || isSystem ? [] : (['scale'] as const)),
+      ...(isGlobal || isSystem || service.copies_of ? [] : (['scale'] as const)),
       ...(previous ? (['rollback'] as const) : []),
     ],
     ...(schedule && {

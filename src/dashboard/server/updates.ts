@@ -3,10 +3,12 @@ import { createWaker, runOnEachChange } from '../../lib/async.ts'
 import type { ClusterMonitor } from '../collect/monitor.ts'
 import type { DashboardModel } from '../model/model.ts'
 import { type DashboardUpdate, HEARTBEAT_MS } from '../protocol.ts'
+import type { Outcomes } from './outcomes.ts'
 
 /** Yields the changes for one browser, no faster than it reads them. Null means that nothing is known yet. */
 export async function* streamUpdates(
   cluster: ClusterMonitor,
+  outcomes: Outcomes,
   {
     mayControl,
     ...prefixes
@@ -15,11 +17,13 @@ export async function* streamUpdates(
 ): AsyncGenerator<DashboardUpdate | null> {
   const wake = createWaker()
   void runOnEachChange(cluster.subscribe(signal), wake.now)
+  void runOnEachChange(outcomes.changes(signal), wake.now)
   let sent: DashboardModel | undefined
   for (; !signal.aborted; await wake.next(HEARTBEAT_MS, signal)) {
     const { model, lost } = cluster.current()
     if (!model) {
-      yield lost ? { cluster: '', via: '', mayControl, lost, items: [], gone: [] } : null
+      const empty = { cluster: '', via: '', mayControl, items: [], gone: [] }
+      yield lost ? { ...empty, lost, outcomes: outcomes.list() } : null
       continue
     }
     const { items, moments, problems, ...rest } = model
@@ -28,6 +32,7 @@ export async function* streamUpdates(
       mayControl,
       ...prefixes,
       lost,
+      outcomes: outcomes.list(),
       items: [...items.values()].filter(
         (item) => !isDeepStrictEqual(item, sent?.items.get(item.id)),
       ),

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import type { Page, Response } from 'playwright-core'
-import { findRegion, findViolations, regionText } from '../../support/browser.ts'
+import { confirmAction, findRegion, findViolations, regionText } from '../../support/browser.ts'
 import { eventually, untilEqual, untilMatch } from '../../support/eventually.ts'
 import { IMAGE } from '../../support/images.ts'
 import type { LabHost } from '../../support/lab/host.ts'
@@ -36,16 +36,11 @@ describe('the dashboard of two hosts, in a browser on a third machine', { skip: 
     await page.getByRole('banner').getByRole('link').click()
     return untilRegion('Summary', text)
   }
-  const performAction = async (
-    verb: string,
-    preview: RegExp,
-    replicas?: string,
-  ): Promise<string> => {
-    await page.getByRole('button', { name: `${verb}…`, exact: true }).click()
-    if (replicas) await page.getByRole('spinbutton').fill(replicas)
-    const text = await untilMatch(() => page.getByRole('dialog').innerText(), preview)
-    await page.getByRole('button', { name: verb, exact: true }).click()
-    await untilRegion('Summary', new RegExp(`${verb}: the cluster has accepted the request`))
+  const performAction = async (verb: string, preview: RegExp, replicas?: string) => {
+    const text = await confirmAction(page, verb, preview, replicas)
+    await untilRegion('Actions', new RegExp(`^${verb} [^:]+: (done|the cluster has accepted)`))
+    await page.getByRole('button', { name: 'Dismiss' }).click()
+    await page.getByRole('button', { name: 'Dismiss' }).waitFor({ state: 'detached' })
     return text
   }
   const inDb = (script: string, ...flags: string[]) =>
