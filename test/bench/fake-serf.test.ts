@@ -92,6 +92,6 @@ describe('the fake Serf', () => {
   })
 
   test('rejects unsupported commands', async () => {
-    await assert.rejects(serf.getCoordinate('hub.000000'), /Unsupported command/)
+    await assert.rejects(serf.forceLeave('hub.000000'), /Unsupported command/)
   })
 })

@@ -4,7 +4,6 @@
 import { call } from './call.ts'
 import type { SerfCommand, SerfPayload } from './command.ts'
 import { event } from './commands/event.ts'
-import { getCoordinate, type SerfCoordinate } from './commands/get-coordinate.ts'
 import { auth, handshake } from './commands/handshake.ts'
 import { join, joinTimeoutMs } from './commands/join.ts'
 import { installKey, listKeys, removeKey, type SerfKeyReply, useKey } from './commands/keys.ts'
@@ -21,7 +20,6 @@ import type { SerfMember } from './member.ts'
 import { type SerfStream, subscribe } from './subscription.ts'
 
 export type { SerfPayload } from './command.ts'
-export type { SerfCoordinate } from './commands/get-coordinate.ts'
 export type { SerfKeyReply } from './commands/keys.ts'
 export type { SerfLogLevel } from './commands/monitor.ts'
 export type { QueryRecord, QueryRequest } from './commands/query.ts'
@@ -86,8 +84,6 @@ export type SerfConnection = {
   stream: (types: string, signal?: AbortSignal) => SerfStream<SerfEvent>
   /** Serf's log: up to 512 old lines, then new ones. One monitor per connection. */
   monitor: (level: SerfLogLevel, signal?: AbortSignal) => SerfStream<string>
-  /** Undefined if Serf has no coordinate for this member. */
-  getCoordinate: (name: string) => Promise<SerfCoordinate | undefined>
   /** Keys are base64. If a member fails, the error's `facts` are the `SerfKeyReply` without its keys. */
   installKey: (key: string) => Promise<SerfKeyReply>
   useKey: (key: string) => Promise<SerfKeyReply>
@@ -143,7 +139,6 @@ export const connectSerf = async ({
     stats: () => send(stats, undefined),
     stream: (types, signal) => subscribe(channel, stream, { types }, { signal }),
     monitor: (logLevel, signal) => subscribe(channel, monitor, { logLevel }, { signal }),
-    getCoordinate: (name) => send(getCoordinate, { name }),
     installKey: (key) => send(installKey, { key }),
     useKey: (key) => send(useKey, { key }),
     removeKey: (key) => send(removeKey, { key }),

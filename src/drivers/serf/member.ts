@@ -21,17 +21,7 @@ export type SerfMember = {
   /** Has no prototype. Invalid UTF-8 becomes U+FFFD. */
   tags: Record<string, string>
   status: SerfMemberStatus
-  /** Versions of memberlist's protocol. */
-  protocolMin: number
-  protocolMax: number
-  protocolCur: number
-  /** Versions of Serf's protocol. */
-  delegateMin: number
-  delegateMax: number
-  delegateCur: number
 }
-
-const VersionSchema = wireUint(0xff)
 
 export const SerfMemberSchema = wireStruct(
   {
@@ -40,12 +30,6 @@ export const SerfMemberSchema = wireStruct(
     Port: wireUint(0xffff),
     Tags: wireMap(WireStringSchema),
     Status: wireEnum(STATUSES),
-    ProtocolMin: VersionSchema,
-    ProtocolMax: VersionSchema,
-    ProtocolCur: VersionSchema,
-    DelegateMin: VersionSchema,
-    DelegateMax: VersionSchema,
-    DelegateCur: VersionSchema,
   },
   (fields): SerfMember => ({
     name: fields.Name,
@@ -53,11 +37,5 @@ export const SerfMemberSchema = wireStruct(
     port: fields.Port,
     tags: fields.Tags,
     status: fields.Status,
-    protocolMin: fields.ProtocolMin,
-    protocolMax: fields.ProtocolMax,
-    protocolCur: fields.ProtocolCur,
-    delegateMin: fields.DelegateMin,
-    delegateMax: fields.DelegateMax,
-    delegateCur: fields.DelegateCur,
   }),
 )

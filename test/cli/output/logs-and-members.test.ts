@@ -160,12 +160,6 @@ const member = (change: Partial<SerfMember> = {}): SerfMember => ({
     timestamp: '1700000000.5',
   },
 
-  protocolMin: 1,
-  protocolMax: 5,
-  protocolCur: 2,
-  delegateMin: 2,
-  delegateMax: 5,
-  delegateCur: 4,
   ...change,
 })
 

@@ -2,7 +2,6 @@
 const bytes = (latin1: string): Buffer => Buffer.from(latin1, 'latin1')
 
 const all256 = String.fromCharCode(...Array.from({ length: 256 }, (_, index) => index))
-const zero = '\xcb\x00\x00\x00\x00\x00\x00\x00\x00'
 
 export const captured = {
   handshake: bytes('\x82\xa5Error\xa0\xa3Seq\x01'),
@@ -24,15 +23,6 @@ export const captured = {
     '\x82\xa5Error\xba1/1 nodes reported failure\xa3Seq\x09\x85\xa4Keys\x80' +
       '\xa8Messages\x81\xa2p1\xd9)Keyring is empty (encryption not enabled)' +
       '\xa6NumErr\x01\xa8NumNodes\x01\xa7NumResp\x01',
-  ),
-  coordinate: bytes(
-    `\x82\xa5Error\xa0\xa3Seq\x0b\x82\xa5Coord\x84\xaaAdjustment${zero}` +
-      '\xa5Error\xcb?\xf8\x00\x00\x00\x00\x00\x00\xa6Height\xcb>\xe4\xf8\xb5\x88\xe3h\xf1' +
-      `\xa3Vec\x98${zero.repeat(8)}\xa2Ok\xc3`,
-  ),
-  noCoordinate: bytes(
-    `\x82\xa5Error\xa0\xa3Seq\x0c\x82\xa5Coord\x84\xaaAdjustment${zero}\xa5Error${zero}` +
-      `\xa6Height${zero}\xa3Vec\xc0\xa2Ok\xc2`,
   ),
   stats: bytes(
     '\x82\xa5Error\xa0\xa3Seq\x0d\x83\xaeevent_handlers\x80\xa5agent\x81\xa4name\xa2p1' +

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { decode, encode } from '@msgpack/msgpack'
 import { decodeValues, encodeRequest } from '../../../src/drivers/serf/codec.ts'
-import { getCoordinate } from '../../../src/drivers/serf/commands/get-coordinate.ts'
 import { join } from '../../../src/drivers/serf/commands/join.ts'
 import { listKeys } from '../../../src/drivers/serf/commands/keys.ts'
 import { members } from '../../../src/drivers/serf/commands/members.ts'
@@ -32,12 +31,6 @@ const member = {
   port: 21001,
   tags: { __proto__: null, longtag: 'x'.repeat(60) },
   status: 'alive',
-  protocolMin: 1,
-  protocolMax: 5,
-  protocolCur: 2,
-  delegateMin: 2,
-  delegateMax: 5,
-  delegateCur: 5,
 }
 const user = { type: 'user', name: 'n'.repeat(40), ltime: 1, payload, coalesce: false }
 const keyReply = {
@@ -47,7 +40,6 @@ const keyReply = {
   numErr: 1,
   numResp: 1,
 }
-const coordinate = { vec: Array(8).fill(0), error: 1.5, adjustment: 0, height: 1.0e-5 }
 
 const cases: [string, Buffer, (body: unknown) => unknown, unknown][] = [
   ['members', captured.members, members.response!, [member]],
@@ -67,8 +59,6 @@ const cases: [string, Buffer, (body: unknown) => unknown, unknown][] = [
     { type: 'done', from: '', payload: new Uint8Array(0) },
   ],
   ['list-keys', captured.listKeys, listKeys.response!, keyReply],
-  ['a coordinate', captured.coordinate, getCoordinate.response!, coordinate],
-  ['no coordinate', captured.noCoordinate, getCoordinate.response!, undefined],
   [
     'stats',
     captured.stats,
@@ -88,8 +78,7 @@ describe('a response captured from serf', () => {
     test(`${name} decodes the same wherever it is split`, async () => {
       for (let cut = 0; cut <= bytes.length; cut += 1) {
         const parsed = await parseBody(parse, bytes.subarray(0, cut), bytes.subarray(cut))
-        const comparable = name === 'a coordinate' ? rounded(parsed) : parsed
-        assert.deepStrictEqual(comparable, expected, `cut at ${cut}`)
+        assert.deepStrictEqual(parsed, expected, `cut at ${cut}`)
       }
       const single = Array.from(bytes, (_, index) => bytes.subarray(index, index + 1))
       await parseBody(parse, ...single)
@@ -107,11 +96,6 @@ describe('a response captured from serf', () => {
     assert.equal(values.length, 3)
   })
 })
-
-const rounded = (value: unknown) => {
-  const parsed = value as typeof coordinate
-  return { ...parsed, height: Number(parsed.height.toPrecision(5)) }
-}
 
 describe('decoding', () => {
   test('copies a payload out of the input buffer', async () => {

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { decodeMulti, encode } from '@msgpack/msgpack'
 import { decodeValues } from '../../../src/drivers/serf/codec.ts'
-import { getCoordinate } from '../../../src/drivers/serf/commands/get-coordinate.ts'
 import { join } from '../../../src/drivers/serf/commands/join.ts'
 import { listKeys } from '../../../src/drivers/serf/commands/keys.ts'
 import { members } from '../../../src/drivers/serf/commands/members.ts'
@@ -23,7 +22,6 @@ const RESPONSES: readonly [Buffer, Parser][] = [
   [captured.queryEvent, stream.record],
   [captured.queryDone, query.record],
   [captured.listKeys, listKeys.response!],
-  [captured.coordinate, getCoordinate.response!],
   [captured.stats, stats.response!],
   [captured.join, join.response!],
 ]

@@ -46,12 +46,6 @@ describe('one real serf', () => {
         port: Number(agent.address.split(':')[1]),
         tags: { role: 'web', long: 'x'.repeat(60) },
         status: 'alive',
-        protocolMin: 1,
-        protocolMax: 5,
-        protocolCur: 2,
-        delegateMin: 2,
-        delegateMax: 5,
-        delegateCur: 5,
       },
     )
   })
@@ -100,13 +94,6 @@ describe('one real serf', () => {
     assert.equal(stats['agent']?.['name'], agent.name)
     assert.equal(stats['serf']?.['members'], '1')
     assert.equal(stats['serf']?.['health_score'], '0')
-  })
-
-  test('returns its own coordinate, and none for an unknown member', async () => {
-    const coordinate = await serf.getCoordinate(agent.name)
-    assert.equal(coordinate?.vec.length, 8)
-    assert.ok(coordinate.height > 0 && coordinate.error > 0)
-    assert.equal(await serf.getCoordinate('stranger'), undefined)
   })
 
   test('streams events with their payloads and flags unchanged', async () => {
@@ -218,9 +205,7 @@ describe('one real serf', () => {
 
   test('handles many concurrent commands on one connection', async () => {
     const responses = await Promise.all(
-      Array.from({ length: 200 }, (_, index) =>
-        index % 2 ? serf.members() : serf.getCoordinate(agent.name),
-      ),
+      Array.from({ length: 200 }, (_, index) => (index % 2 ? serf.members() : serf.stats())),
     )
     assert.ok(responses.every((response, index) => Array.isArray(response) === (index % 2 === 1)))
   })

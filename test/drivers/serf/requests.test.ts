@@ -19,8 +19,6 @@ const recordRequests = async (
     else if (request.command.endsWith('-key') || request.command === 'list-keys') {
       const counts = { NumNodes: 1, NumErr: 0, NumResp: 1 }
       socket.write(reply(request.seq, { body: { Messages: null, Keys: null, ...counts } }))
-    } else if (request.command === 'get-coordinate') {
-      socket.write(reply(request.seq, { body: { Ok: false, Coord: null } }))
     } else socket.write(reply(request.seq))
     if (request.command === 'query') {
       socket.write(reply(request.seq, { body: { Type: 'done', From: '', Payload: null } }))
@@ -105,11 +103,6 @@ const cases: [string, (serf: SerfConnection) => unknown, unknown][] = [
   ['stats', (serf) => serf.stats(), undefined],
   ['stream', (serf) => serf.stream('*').ready, { Type: '*' }],
   ['monitor', (serf) => serf.monitor('debug').ready, { LogLevel: 'debug' }],
-  [
-    'get-coordinate',
-    async (serf) => assert.equal(await serf.getCoordinate('a'), undefined),
-    { Node: 'a' },
-  ],
   ['install-key', (serf) => serf.installKey('k'), { Key: 'k' }],
   ['use-key', (serf) => serf.useKey('k'), { Key: 'k' }],
   ['remove-key', (serf) => serf.removeKey('k'), { Key: 'k' }],
