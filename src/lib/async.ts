@@ -63,6 +63,21 @@ export const forEachConcurrently = async <T>(
   await Promise.all(Array.from({ length: limit }, worker))
 }
 
+/** Buffers `bytes`, and stops reading once there are more than `maxBytes`. The caller checks the length. */
+export const readUpTo = async (
+  bytes: AsyncIterable<Uint8Array>,
+  maxBytes: number,
+): Promise<Buffer> => {
+  const chunks: Uint8Array[] = []
+  let size = 0
+  for await (const chunk of bytes) {
+    chunks.push(chunk)
+    size += chunk.length
+    if (size > maxBytes) break
+  }
+  return Buffer.concat(chunks)
+}
+
 /** Returns a function that runs tasks one at a time, each after the previous one has settled. */
 export const createSerialQueue = () => {
   let last: Promise<unknown> = Promise.resolve()

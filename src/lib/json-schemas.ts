@@ -5,6 +5,24 @@ import * as v from 'valibot'
 export const isJsonObject = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
+/** Undefined if `text` is no JSON, which is a value that no JSON has. */
+export const tryParseJson = (text: string): unknown => {
+  try {
+    return JSON.parse(text)
+  } catch {
+    return undefined
+  }
+}
+
+/** The output of `schema`. Undefined if `text` is absent, no JSON, or of another shape. */
+export const parseJsonAs = <Output>(
+  schema: v.GenericSchema<unknown, Output>,
+  text = '',
+): Output | undefined => {
+  const result = v.safeParse(schema, tryParseJson(text))
+  return result.success ? result.output : undefined
+}
+
 /** `v.number()` alone accepts the Infinity that `JSON.parse` returns for `1e999`. */
 export const FiniteNumberSchema = v.pipe(v.number(), v.finite())
 
@@ -52,3 +70,5 @@ export const StoredStepsSchema = v.optional(
 )
 
 export const CountSchema = v.pipe(v.number(), v.integer(), v.minValue(0))
+
+export const PortSchema = v.pipe(IntegerSchema, v.minValue(1), v.maxValue(65_535))

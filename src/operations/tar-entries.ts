@@ -1,8 +1,19 @@
 import { once } from 'node:events'
 import { createReadStream } from 'node:fs'
-import type { Pack } from 'tar-stream'
+import { Readable } from 'node:stream'
+import { type Pack, pack } from 'tar-stream'
 
 type TarHeader = Parameters<Pack['entry']>[0]
+
+/** Streams the archive that `fill` writes, and fails if that does. */
+export const packWith = (fill: (tar: Pack) => Promise<void>): Readable => {
+  const tar = pack()
+  fill(tar).then(
+    () => tar.finalize(),
+    (error: Error) => tar.destroy(error),
+  )
+  return Readable.from(tar)
+}
 
 /** Adds a file with this text, or an entry without content: a folder or a link. */
 export const addText = (tar: Pack, header: TarHeader, text = ''): Promise<void> =>

@@ -2,7 +2,7 @@
 // states and times may be any string, lists may be absent, and unknown fields are dropped.
 
 import * as v from 'valibot'
-import { StoredStepsSchema } from '../lib/json-schemas.ts'
+import { parseJsonAs, StoredStepsSchema } from '../lib/json-schemas.ts'
 import { TolerantTaskStatusSchema } from '../spec/task/status.ts'
 
 const optionalString = v.exactOptional(v.string())
@@ -63,11 +63,5 @@ export type ReportedChild = v.InferOutput<typeof ChildSchema>
 export type ReportedNodeStatus = v.InferOutput<typeof NodeStatusSchema>
 
 /** Undefined if there is no status, or one that this version cannot read. */
-export const parseStatus = (text: string | undefined): ReportedNodeStatus | undefined => {
-  try {
-    return v.parse(NodeStatusSchema, JSON.parse(text ?? ''))
-  } catch {
-    // The caller can still show the state of the containers.
-    return undefined
-  }
-}
+export const parseStatus = (text: string | undefined): ReportedNodeStatus | undefined =>
+  parseJsonAs(NodeStatusSchema, text)

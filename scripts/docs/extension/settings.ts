@@ -1,16 +1,17 @@
 // Joins the parsers of `x-serfnode` with their descriptions, for the page and the JSON Schema.
 
-import type { KeyDoc, SettingDoc, SettingDocs } from '../../../src/spec/compose/key-doc.ts'
 import type { ParseContext } from '../../../src/spec/compose/parse/context.ts'
 import { projectExtension, serviceExtension } from '../../../src/spec/compose/parse/extension.ts'
 import { networkExtension } from '../../../src/spec/compose/parse/resources.ts'
 import { volumeExtension } from '../../../src/spec/compose/parse/standby.ts'
+import type { KeyDoc } from '../../../src/spec/ingress/route-keys.ts'
 import type { ValueParser } from '../../../src/spec/yaml/value-parser.ts'
 import { CLUSTER_DOCS } from './docs/cluster-docs.ts'
 import { CODE_DOCS } from './docs/code-docs.ts'
 import { DATA_DOCS } from './docs/data-docs.ts'
 import { INGRESS_DOCS } from './docs/ingress-docs.ts'
 import { POLICY_DOCS } from './docs/policy-docs.ts'
+import type { SettingDoc, SettingDocs } from './setting-doc.ts'
 
 /** The keywords of JSON Schema that matter here. */
 export type Schema = {

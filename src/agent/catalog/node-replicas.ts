@@ -1,11 +1,12 @@
-import * as v from 'valibot'
+import { readFile } from 'node:fs/promises'
 import type { Catalog } from '../../cluster/catalog/catalog.ts'
 import { followHosts } from '../../cluster/catalog/replicas/follow-hosts.ts'
 import { createReplicaCatalog } from '../../cluster/catalog/replicas/replica-catalog.ts'
 import { type ReplicaListing, ReplicaListingSchema } from '../../cluster/catalog/replicas/schema.ts'
 import { STATE_TABLE } from '../../cluster/catalog/tags.ts'
 import { runOnEachChange } from '../../lib/async.ts'
-import { readFileIfExists, writeAtomic } from '../../lib/files.ts'
+import { writeAtomic } from '../../lib/files.ts'
+import { parseJsonAs } from '../../lib/json-schemas.ts'
 import { pause } from '../../lib/time.ts'
 import type { Settings } from '../../spec/types.ts'
 import type { PeerChannel } from '../cluster/peer-channel.ts'
@@ -78,12 +79,6 @@ export const openNodeReplicas = async (options: NodeReplicasOptions) => {
 
 export type NodeReplicas = Awaited<ReturnType<typeof openNodeReplicas>>
 
-const readSavedListing = async (): Promise<ReplicaListing | undefined> => {
-  try {
-    const text = await readFileIfExists(REPLICA_LISTING_FILE)
-    return text === undefined ? undefined : v.parse(ReplicaListingSchema, JSON.parse(text))
-  } catch {
-    // The first host that answers replaces it.
-    return undefined
-  }
-}
+/** Undefined also if it is damaged: the first host that answers replaces it. */
+const readSavedListing = async (): Promise<ReplicaListing | undefined> =>
+  parseJsonAs(ReplicaListingSchema, await readFile(REPLICA_LISTING_FILE, 'utf8').catch(() => ''))

@@ -1,5 +1,5 @@
+import { gossipAddress } from '../../cluster/join/join-targets.ts'
 import type { SerfConnection, SerfMember } from '../../drivers/serf/client.ts'
-import { joinHostPort } from '../../lib/net.ts'
 
 /** A member that has run this long when this node starts may hold events from before that. */
 const MIN_AGE_S = 5
@@ -34,7 +34,7 @@ export const createReplayGuard = ({ started }: { started(): number }) => {
       .filter(({ status, tags }) => {
         return status === 'alive' && Number(tags['timestamp']) < started() - MIN_AGE_S
       })
-      .map(toAddress)
+      .map(gossipAddress)
 
   /** The addresses of a few older members. */
   const older = async (serf: ReplayGuardSerf): Promise<string[]> => {
@@ -75,7 +75,7 @@ export const createReplayGuard = ({ started }: { started(): number }) => {
     mayReplay: async (serf: ReplayGuardSerf, addresses: readonly string[]): Promise<boolean> => {
       if (!isNew) return true
       const members = await serf.members()
-      const known = members.map(toAddress)
+      const known = members.map(gossipAddress)
       if (
         olderAddresses(members).length === 0 &&
         addresses.every((address) => known.includes(address))
@@ -116,5 +116,3 @@ export const createReplayGuard = ({ started }: { started(): number }) => {
 
 const readEventClock = async (serf: ReplayGuardSerf): Promise<number> =>
   Number((await serf.stats())['serf']?.['event_time']) || 0
-
-const toAddress = ({ addr, port }: SerfMember): string => joinHostPort(addr, port)

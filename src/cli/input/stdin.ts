@@ -1,25 +1,16 @@
 import { MAX_LARGE_PAYLOAD_BYTES } from '../../events/bus/limits.ts'
+import { readUpTo } from '../../lib/async.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import type { CommandContext } from '../command.ts'
 
 /** Reads all of stdin. Throws CommandError `usage` if it exceeds the largest payload. */
 export const readStdin = async (stdin: AsyncIterable<Uint8Array>): Promise<Buffer> => {
-  const chunks: Uint8Array[] = []
-  let bytes = 0
-  for await (const chunk of stdin) {
-    chunks.push(chunk)
-    bytes += chunk.length
-    if (bytes > MAX_LARGE_PAYLOAD_BYTES) {
-      throw new CommandError(
-        'usage',
-        `read the payload from stdin: more than ${MAX_LARGE_PAYLOAD_BYTES} bytes`,
-        {
-          hint: 'send an address from which the data can be fetched instead',
-        },
-      )
-    }
-  }
-  return Buffer.concat(chunks)
+  const payload = await readUpTo(stdin, MAX_LARGE_PAYLOAD_BYTES)
+  if (payload.length <= MAX_LARGE_PAYLOAD_BYTES) return payload
+  const message = `read the payload from stdin: more than ${MAX_LARGE_PAYLOAD_BYTES} bytes`
+  throw new CommandError('usage', message, {
+    hint: 'send an address from which the data can be fetched instead',
+  })
 }
 
 const ENDS_WITH_STDIN_VARIABLE = 'SERFNODE_ENDS_WITH_STDIN'

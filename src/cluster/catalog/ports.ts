@@ -10,7 +10,7 @@ const KEY_PATTERN = /^(\d{1,5})\/(tcp|udp)$/
 export const isPort = (text: string): boolean =>
   /^[1-9]\d{0,4}$/.test(text) && Number(text) <= 65_535
 
-const comparePortKeys = (a: string, b: string): number =>
+export const comparePortKeys = (a: string, b: string): number =>
   Number.parseInt(a, 10) - Number.parseInt(b, 10) || (a < b ? -1 : 1)
 
 /** Returns undefined for what the format cannot express: SCTP, no advertised port, or port 0. */

@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { Agent, request } from 'node:https'
 import type { Duplex } from 'node:stream'
-import { createTimeoutSignal, type TimeoutSignal } from '../../lib/async.ts'
+import { createTimeoutSignal, readUpTo, type TimeoutSignal } from '../../lib/async.ts'
 import { isSecretRetired, PeerError, toPeerError } from './errors.ts'
 import { clientTls, type PeerCredentials } from './tls.ts'
 
@@ -195,17 +195,10 @@ const bufferBody = async (
   address: PeerAddress,
   maxBytes: number,
 ): Promise<Buffer> => {
-  const chunks: Buffer[] = []
-  let bytes = 0
-  for await (const chunk of body) {
-    bytes += chunk.length
-    if (bytes > maxBytes) {
-      const reason = `it sends more than ${maxBytes} bytes`
-      throw new PeerError('peer-answer', `${describeRequest(address)}: ${reason}`)
-    }
-    chunks.push(chunk)
-  }
-  return Buffer.concat(chunks)
+  const bytes = await readUpTo(body, maxBytes)
+  if (bytes.length <= maxBytes) return bytes
+  const reason = `it sends more than ${maxBytes} bytes`
+  throw new PeerError('peer-answer', `${describeRequest(address)}: ${reason}`)
 }
 
 const describeRequest = ({ host, port, id }: PeerAddress): string => {

@@ -4,7 +4,8 @@ import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { request } from 'node:https'
 import type { TLSSocket } from 'node:tls'
 import * as v from 'valibot'
-import { createTimeoutSignal } from '../../lib/async.ts'
+import { createTimeoutSignal, readUpTo } from '../../lib/async.ts'
+import { tryParseJson } from '../../lib/json-schemas.ts'
 import { VERSION } from '../../lib/version.ts'
 import { AcmeError } from './errors.ts'
 import { ProblemSchema } from './schemas.ts'
@@ -57,20 +58,16 @@ export const sendRequest = async (
 }
 
 const readText = async (response: IncomingMessage, host: string): Promise<string> => {
-  let bytes = Buffer.alloc(0)
-  for await (const chunk of response) {
-    bytes = Buffer.concat([bytes, chunk])
-    if (bytes.length > MAX_ANSWER_BYTES)
-      throw new AcmeError('bad-answer', `${host} sent more than ${MAX_ANSWER_BYTES} bytes`)
-  }
-  return bytes.toString()
+  const bytes = await readUpTo(response, MAX_ANSWER_BYTES)
+  if (bytes.length <= MAX_ANSWER_BYTES) return bytes.toString()
+  throw new AcmeError('bad-answer', `${host} sent more than ${MAX_ANSWER_BYTES} bytes`)
 }
 
 /** Undefined for a success. Redirects are not followed. */
 export const findRefusal = (answer: AcmeAnswer): AcmeError | undefined => {
   const { status, text } = answer
   if (status >= 200 && status < 300) return undefined
-  const problem = v.safeParse(ProblemSchema, parseJson(text))
+  const problem = v.safeParse(ProblemSchema, tryParseJson(text))
   const { type, detail = type } = problem.success ? problem.output : {}
   const facts = { type, status, retryAfterMs: readRetryAfterMs(answer) }
   const message = `the authority answered ${status}${detail ? `: ${detail}` : ''}`
@@ -84,7 +81,7 @@ export const parseAnswer = <T>(
 ): T => {
   const refusal = findRefusal(answer)
   if (refusal) throw refusal
-  return checkValue(schema, parseJson(answer.text), what)
+  return checkValue(schema, tryParseJson(answer.text), what)
 }
 
 export const checkValue = <T>(
@@ -95,15 +92,6 @@ export const checkValue = <T>(
   const result = v.safeParse(schema, value)
   if (result.success) return result.output
   throw new AcmeError('bad-answer', `the authority sent no valid ${what}`)
-}
-
-const parseJson = (text: string): unknown => {
-  try {
-    return JSON.parse(text)
-  } catch {
-    // No schema accepts this.
-    return undefined
-  }
 }
 
 /** The header has seconds, or a date by the server's clock. */

@@ -3,6 +3,7 @@ import { deadlineSignal } from '../../lib/time.ts'
 
 export type RegistryCredentials = { username: string; password: string } | { identitytoken: string }
 
+import { tryParseJson } from '../../lib/json-schemas.ts'
 import { DockerError } from './errors.ts'
 
 const HELPER_TIMEOUT_MS = 30_000
@@ -48,11 +49,9 @@ const runHelper = (name: string, action: 'get' | 'list', input: string): Promise
         else fail(`it exited with code ${code}`)
         return
       }
-      try {
-        resolve(JSON.parse(output.stdout))
-      } catch {
-        fail('its output is not JSON')
-      }
+      const answer = tryParseJson(output.stdout)
+      if (answer === undefined) fail('its output is not JSON')
+      else resolve(answer)
     })
     child.stdin.end(input)
   })

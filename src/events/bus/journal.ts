@@ -1,6 +1,7 @@
 import { closeSync, openSync, readFileSync, renameSync, writeFileSync, writeSync } from 'node:fs'
 import type { Member } from '../../cluster/catalog/member.ts'
 import { describeError } from '../../lib/errors.ts'
+import { tryParseJson } from '../../lib/json-schemas.ts'
 import type { Logger } from '../../lib/log.ts'
 import type { EventRecord, HandlerResult } from './types.ts'
 
@@ -25,13 +26,9 @@ const RETRY_MS = 5_000
 
 /** Parses a line; undefined if it is truncated, or of a kind from another version. */
 export const parseJournalEntry = (line: string): JournalEntry | undefined => {
-  try {
-    const entry: JournalEntry | null = JSON.parse(line)
-    return entry && KINDS.includes(entry.kind) ? entry : undefined
-  } catch {
-    // The agent was killed during the write, so nothing acted on this entry.
-    return undefined
-  }
+  // If the agent was killed during the write, nothing has acted on this entry.
+  const entry = tryParseJson(line) as JournalEntry | null | undefined
+  return entry && KINDS.includes(entry.kind) ? entry : undefined
 }
 
 type JournalOptions = {

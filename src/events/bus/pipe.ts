@@ -7,6 +7,7 @@ import { createWaker } from '../../lib/async.ts'
 import { describeError, SerfnodeError } from '../../lib/errors.ts'
 import { createFileChangeGuard } from '../../lib/file-change-guard.ts'
 import { removePath } from '../../lib/files.ts'
+import { tryParseJson } from '../../lib/json-schemas.ts'
 import type { Logger } from '../../lib/log.ts'
 import { pause, RESYNC_MS } from '../../lib/time.ts'
 
@@ -23,12 +24,8 @@ class PipeError extends SerfnodeError<'line'> {}
 export const parseLine = (line: string): { name: string; payload: string } => {
   const invalid = (found: string): PipeError =>
     new PipeError('line', `expected ["event name", {payload}], found ${found}`)
-  let value: unknown
-  try {
-    value = JSON.parse(line)
-  } catch {
-    throw invalid(JSON.stringify(line.slice(0, 80)))
-  }
+  const value = tryParseJson(line)
+  if (value === undefined) throw invalid(JSON.stringify(line.slice(0, 80)))
   if (!Array.isArray(value)) throw invalid(JSON.stringify(value).slice(0, 80))
   const [name, payload] = value
   if (typeof name !== 'string') throw invalid(`a name that is ${JSON.stringify(name) ?? 'missing'}`)

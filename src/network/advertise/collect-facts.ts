@@ -1,5 +1,6 @@
 import type { DockerNetwork } from '../../drivers/docker/api/networks.ts'
 import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
+import type { ChildPort } from '../../spec/types.ts'
 import {
   MULTI_HOST_DRIVERS,
   type Reachability,
@@ -9,7 +10,7 @@ import { type ListenPortSettings, reserveListenPorts } from './listen-ports.ts'
 import { findHostAddress, findLocalAddress, isLocalAddress } from './local-address.ts'
 import type { Neighbor } from './neighbors.ts'
 import { inspectAttachedNetworks } from './networks.ts'
-import { needsProxyPort, type RequestedPort } from './relay/relay-ports.ts'
+import { needsProxyPort } from './relay/relay-ports.ts'
 
 /** The inputs of `decideReachability`, and the ports that were reserved while collecting them. */
 export type LocalNetworkFacts = ReachabilityFacts & {
@@ -29,9 +30,9 @@ type CollectFactsOptions = {
     forwarder_port: number
   }
   /** The ports that the children publish. */
-  ports: readonly RequestedPort[]
+  ports: readonly ChildPort[]
   /** Other ports that the children or their images expose; undefined while an image is missing. */
-  exposed(): Promise<Pick<RequestedPort, 'container' | 'protocol'>[] | undefined>
+  exposed(): Promise<Pick<ChildPort, 'container' | 'protocol'>[] | undefined>
   /** The engine and the node's own container on it. */
   engine:
     | {

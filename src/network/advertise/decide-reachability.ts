@@ -5,10 +5,11 @@
  */
 
 import type { PortMap } from '../../drivers/docker/container-types.ts'
+import type { ChildPort } from '../../spec/types.ts'
 import { chooseSharedNetwork, type Neighbor, type SharedNetwork } from './neighbors.ts'
 import { type AttachedNetwork, isOutside } from './networks.ts'
 import { findGossipBinding, findHostBindings } from './published-ports.ts'
-import { findUnpublishedPorts, type RelayPort, type RequestedPort } from './relay/relay-ports.ts'
+import { findUnpublishedPorts, type RelayPort } from './relay/relay-ports.ts'
 
 /** From where a node is reachable: only its own engine, or every host of the cluster. */
 export type Reachability = 'engine' | 'hosts'
@@ -31,7 +32,7 @@ export type ReachabilityFacts = {
   /** The cluster's nodes on this engine that affect the decision. */
   neighbors: readonly Neighbor[]
   /** `ports` of the children. */
-  ports: readonly RequestedPort[]
+  ports: readonly ChildPort[]
 }
 
 export type ReachabilityDecision = {

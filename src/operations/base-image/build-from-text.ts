@@ -1,6 +1,5 @@
-import { Readable } from 'node:stream'
-import { pack } from 'tar-stream'
 import type { BuildProgress, Docker, ImageBuildOptions } from '../../drivers/docker/client.ts'
+import { addText, packWith } from '../tar-entries.ts'
 import { buildImage } from './build-image.ts'
 import { explainFailedStep } from './explain-failed-step.ts'
 
@@ -11,12 +10,7 @@ export const buildFromText = async (
   options: ImageBuildOptions,
   signal: AbortSignal,
 ): Promise<void> => {
-  const context = (): Readable => {
-    const tar = pack()
-    tar.entry({ name: 'Dockerfile' }, dockerfile)
-    tar.finalize()
-    return Readable.from(tar)
-  }
+  const context = () => packWith((tar) => addText(tar, { name: 'Dockerfile' }, dockerfile))
   let output = ''
   const onProgress = ({ stream = '' }: BuildProgress): void => {
     output += stream

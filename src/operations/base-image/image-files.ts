@@ -2,10 +2,10 @@ import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { readdir, stat } from 'node:fs/promises'
 import { join, posix } from 'node:path'
-import { Readable } from 'node:stream'
-import { type Pack, pack } from 'tar-stream'
+import type { Readable } from 'node:stream'
+import type { Pack } from 'tar-stream'
 import { listFiles } from '../../lib/files.ts'
-import { addFile, addText } from '../tar-entries.ts'
+import { addFile, addText, packWith } from '../tar-entries.ts'
 import { BUNDLES } from './bundles.ts'
 import type { NodeRuntimeFiles } from './node-runtime.ts'
 
@@ -69,14 +69,8 @@ export const hashImageInputs = async (
 }
 
 /** Packs the files as a build context. */
-export const packImageFiles = (files: readonly ImageFile[]): Readable => {
-  const tar = pack()
-  addEntries(tar, files).then(
-    () => tar.finalize(),
-    (error: Error) => tar.destroy(error),
-  )
-  return Readable.from(tar)
-}
+export const packImageFiles = (files: readonly ImageFile[]): Readable =>
+  packWith((tar) => addEntries(tar, files))
 
 const mtime = new Date(0)
 

@@ -1,8 +1,8 @@
 import { join } from 'node:path'
-import { Readable } from 'node:stream'
-import { type Pack, pack } from 'tar-stream'
+import type { Readable } from 'node:stream'
+import type { Pack } from 'tar-stream'
 import type { FolderEntry } from '../../drivers/docker/buildkit/file-sync.ts'
-import { addFile, addText } from '../tar-entries.ts'
+import { addFile, addText, packWith } from '../tar-entries.ts'
 import { IGNORE_FILE, listContext, readIgnoreRules } from './context-folder.ts'
 
 export type BuildContextOptions = {
@@ -36,15 +36,6 @@ export const packEntries = (entries: readonly (FolderEntry & { dir: string })[])
   packWith(async (tar) => {
     for (const entry of entries) await addEntry(tar, entry.dir, entry)
   })
-
-const packWith = (fill: (tar: Pack) => Promise<void>): Readable => {
-  const tar = pack()
-  fill(tar).then(
-    () => tar.finalize(),
-    (error: Error) => tar.destroy(error),
-  )
-  return Readable.from(tar)
-}
 
 const addEntry = (tar: Pack, dir: string, entry: FolderEntry): Promise<void> => {
   const header = { name: entry.path, mode: entry.mode, mtime: entry.mtime }

@@ -1,11 +1,12 @@
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import { describeError } from '../../lib/errors.ts'
+import { containerAddresses } from '../../network/advertise/container-addresses.ts'
 import { DNS_FORWARDER } from '../../network/router/router-container.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import type { ProbeTarget } from '../../views/schema/host-probe.ts'
 import type { Attempt, Observation } from './observation.ts'
 import { probeTunnels } from './probe-tunnels.ts'
-import { type EngineState, listAddresses } from './read-engine.ts'
+import type { EngineState } from './read-engine.ts'
 import { type ProbeEngine, probeInContainer, probeInHelper } from './run-probe.ts'
 
 export type HostPlan = {
@@ -98,7 +99,7 @@ const lookUpService = async (
   })
   for (const { id, service } of replicas.slice(0, MAX_INSPECTED_REPLICAS)) {
     const [server] = (await inspectIfExists(engine.docker, id))?.HostConfig.Dns ?? []
-    if (server === undefined || !listAddresses(router).includes(server)) continue
+    if (server === undefined || !containerAddresses(router).includes(server)) continue
     const helper = { image: node.Image, NetworkMode: `container:${id}` }
     const { reply } = await probeInHelper(engine, helper, { type: 'lookup', name: service, server })
     return { value: { service, reply } }

@@ -3,6 +3,7 @@ import { findHostNode } from '../../connect/nodes/find-host.ts'
 import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import { CommandError } from '../../lib/command-error.ts'
+import { containerAddresses } from '../../network/advertise/container-addresses.ts'
 import { RELAY_OF } from '../../network/advertise/relay/relay-container.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { buildIdentityOf } from '../base-image/build-identity.ts'
@@ -51,7 +52,7 @@ export const readEngine = async (docker: Docker): Promise<EngineState> => {
     isolatesContainers: networks.some(({ Options }) => Options?.[ICC_OPTION] === 'false'),
     needsRelay: relay !== undefined || !publishesPorts(node),
     isRouterRunning: router !== undefined,
-    nodeAddresses: listAddresses(node),
+    nodeAddresses: containerAddresses(node),
   }
   return { facts, node, router, relay: relay && findForwardedPort(relay) }
 }
@@ -64,15 +65,12 @@ const findRunning = async (docker: Docker, label: string) => {
   return container && inspectIfExists(docker, container.Id)
 }
 
-export const listAddresses = ({ NetworkSettings }: ContainerInspect): string[] =>
-  Object.values(NetworkSettings.Networks).flatMap(({ IPAddress }) => IPAddress || [])
-
 const publishesPorts = ({ NetworkSettings }: ContainerInspect): boolean =>
   Object.values(NetworkSettings.Ports).some((bindings) => bindings?.length)
 
 /** Any port will do, since even a refusal has passed between the two containers. */
 const findForwardedPort = (relay: ContainerInspect): EngineState['relay'] => {
-  const [address] = listAddresses(relay)
+  const [address] = containerAddresses(relay)
   const port = relay.Config.Cmd?.find((argument) => argument.endsWith('/tcp'))
   return address && port ? { address, port: Number.parseInt(port, 10) } : undefined
 }

@@ -1,3 +1,4 @@
+import { comparePortKeys } from '../../cluster/catalog/ports.ts'
 import {
   describeNodes,
   HOST_ROLE,
@@ -181,11 +182,8 @@ export const formatPublishedPorts = (
     const mapped = PublicPort === PrivatePort ? `${PublicPort}` : `${PublicPort}->${PrivatePort}`
     return `${local}${mapped}${suffix}`
   })
-  return [...new Set(texts)].sort(byNumber)
+  return [...new Set(texts)].sort(comparePortKeys)
 }
-
-const byNumber = (a: string, b: string): number =>
-  Number.parseInt(a, 10) - Number.parseInt(b, 10) || (a < b ? -1 : 1)
 
 const LOG_TAIL_LINES = 20
 const ERROR_PREFIX = 'serfnode: '

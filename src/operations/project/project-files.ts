@@ -1,8 +1,8 @@
 import { stat } from 'node:fs/promises'
 import { homedir } from 'node:os'
+import { readUpTo } from '../../lib/async.ts'
 import { decodeFile } from '../../lib/strings.ts'
-import type { Stdin } from '../../lib/terminal/screen.ts'
-import { warnInLines } from '../../lib/terminal/screen.ts'
+import { type Stdin, warnInLines } from '../../lib/terminal/screen.ts'
 import { recipeOf } from '../../spec/compose/load/load-context.ts'
 import type { SourceOptions } from '../../spec/compose/load/load-sources.ts'
 import { STDIN_FILE } from '../../spec/compose/load/locate-project.ts'
@@ -55,19 +55,9 @@ const readSource = async (path: string, stdin: Stdin): Promise<Buffer | undefine
   const isPipe = isStdin || (await stat(path).catch(() => undefined))?.isFIFO()
   if (!isPipe) return readIfExists(path)
   const contents = pipeContents.get(stdin) ?? new Map<string, Promise<Buffer | undefined>>()
-  const content = contents.get(path) ?? (isStdin ? readUpToLimit(stdin) : readIfExists(path))
+  // Reading stops just past the limit, so that the loader rejects the file.
+  const content =
+    contents.get(path) ?? (isStdin ? readUpTo(stdin, MAX_FILE_BYTES) : readIfExists(path))
   pipeContents.set(stdin, contents.set(path, content))
   return content
-}
-
-/** Stops just past the limit, so that the loader rejects the file. */
-const readUpToLimit = async (stdin: Stdin): Promise<Buffer> => {
-  const chunks: Uint8Array[] = []
-  let size = 0
-  for await (const chunk of stdin) {
-    chunks.push(chunk)
-    size += chunk.length
-    if (size > MAX_FILE_BYTES) break
-  }
-  return Buffer.concat(chunks)
 }

@@ -1,7 +1,7 @@
 // A container carries its hooks in a label. So it keeps those of its own version during an update
 // or after its service was deleted, and whoever stops it can run them.
 import * as v from 'valibot'
-import { readonlyArray } from '../../lib/json-schemas.ts'
+import { parseJsonAs, readonlyArray } from '../../lib/json-schemas.ts'
 import { ExecHookSchema, type ServiceHooks } from '../../spec/service/hooks.ts'
 import { LABEL } from '../labels.ts'
 
@@ -22,12 +22,5 @@ export const toHookLabel = (hooks: ServiceHooks | undefined): Record<string, str
   return { [LABEL.hooks]: JSON.stringify(value) }
 }
 
-export const readHookLabel = (labels: Readonly<Record<string, string>>): ContainerHooks => {
-  const text = labels[LABEL.hooks]
-  if (!text) return NO_HOOKS
-  try {
-    return v.parse(ContainerHooksSchema, JSON.parse(text))
-  } catch {
-    return NO_HOOKS
-  }
-}
+export const readHookLabel = (labels: Readonly<Record<string, string>>): ContainerHooks =>
+  parseJsonAs(ContainerHooksSchema, labels[LABEL.hooks]) ?? NO_HOOKS

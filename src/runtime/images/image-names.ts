@@ -105,5 +105,3 @@ export const openImageNames = async ({ docker, file, now }: ImageNamesOptions) =
     },
   }
 }
-
-export type ImageNames = Awaited<ReturnType<typeof openImageNames>>

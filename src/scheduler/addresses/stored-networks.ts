@@ -3,18 +3,13 @@
 // its replicas, over one address.
 import * as v from 'valibot'
 import { contains, isCidr, normalizeIp, prefixLength } from '../../lib/ip.ts'
-import { dictionary, FiniteNumberSchema, isJsonObject } from '../../lib/json-schemas.ts'
+import { dictionary, FiniteNumberSchema, isJsonObject, PortSchema } from '../../lib/json-schemas.ts'
 import {
   InterfaceAddressesSchema,
   IPV4_PREFIX_LIMITS,
   NetworkLayoutSchema,
 } from '../../spec/service/network-layout.ts'
-import {
-  CidrSchema,
-  Ipv4Schema,
-  NetworkDefinitionSchema,
-  PortSchema,
-} from '../../spec/service/networking.ts'
+import { CidrSchema, Ipv4Schema, NetworkDefinitionSchema } from '../../spec/service/networking.ts'
 import { isServiceKey } from '../../spec/service/schema.ts'
 import { subnetConfig } from './definition.ts'
 import { checkIpam } from './layout.ts'

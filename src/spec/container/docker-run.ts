@@ -1,4 +1,5 @@
 import { Scalar } from 'yaml'
+import { isJsonObject } from '../../lib/json-schemas.ts'
 import { quoteValue } from '../yaml/sanitize.ts'
 import { imageName } from '../yaml/scalars.ts'
 import { suggest } from '../yaml/suggest.ts'
@@ -13,8 +14,8 @@ import {
   type YamlValue,
 } from '../yaml/yaml-value.ts'
 import { type CommandToken, tokenizeCommand } from './command.ts'
-import type { ChildFragment } from './docker-run-options.ts'
 import {
+  type ChildFragment,
   type DockerRunOption,
   findRunOption,
   runOptionNames,
@@ -116,13 +117,10 @@ const splitOptions = (word: string): OptionToken[] => {
 const NESTED_KEYS = ['annotations', 'healthcheck', 'logging', 'storage_opt', 'sysctls', 'ulimits']
 
 const mergeDeep = (before: unknown, next: unknown): unknown => {
-  if (!isRecord(before) || !isRecord(next)) return next
+  if (!isJsonObject(before) || !isJsonObject(next)) return next
   const merged = Object.entries(next).map(([key, parsed]) => [key, mergeDeep(before[key], parsed)])
   return { ...before, ...Object.fromEntries(merged) }
 }
-
-const isRecord = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
 
 /** Lists accumulate; for anything else the last option wins, as in Docker. */
 const merge = (raw: ChildFragment, next: ChildFragment): ChildFragment => {

@@ -1,4 +1,5 @@
 import { posix } from 'node:path'
+import { tryParseJson } from '../../lib/json-schemas.ts'
 import { tryReadText } from '../yaml/read-file.ts'
 import type { Located } from '../yaml/value-parser.ts'
 import { report, type YamlValue } from '../yaml/yaml-value.ts'
@@ -37,9 +38,7 @@ const readProfile = async (
   const file = isInNode ? path : posix.join(folder, path)
   const { text, problem } = await tryReadText(file, readFile)
   if (text === undefined) return report(at, `cannot read ${file}: ${problem}`)
-  try {
-    return JSON.stringify(JSON.parse(text))
-  } catch {
-    return report(at, `${file} is not valid JSON, expected a seccomp profile`)
-  }
+  const profile = tryParseJson(text)
+  if (profile !== undefined) return JSON.stringify(profile)
+  return report(at, `${file} is not valid JSON, expected a seccomp profile`)
 }

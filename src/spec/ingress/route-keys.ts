@@ -3,7 +3,6 @@
 import * as v from 'valibot'
 import { stableHash } from '../../lib/hash.ts'
 import { readonlyArray } from '../../lib/json-schemas.ts'
-import type { KeyDoc } from '../compose/key-doc.ts'
 import { setOf, text } from '../keys/value-parsers.ts'
 import { boolean } from '../yaml/scalars.ts'
 import type { ValueParser } from '../yaml/value-parser.ts'
@@ -19,6 +18,14 @@ import {
   routeName,
   secretName,
 } from './route-values.ts'
+
+/** What the reference says about a key. All texts are Markdown without links, since editors show them too. */
+export type KeyDoc = {
+  meaning: string
+  /** Needed unless the parser's schema says all: a boolean, a choice, a range. */
+  type?: string
+  default?: string
+}
 
 type RouteKey<Value> = {
   stored: v.GenericSchema<unknown, Value>

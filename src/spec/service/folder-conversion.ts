@@ -8,7 +8,7 @@ import { listBindMounts } from './mounted-paths.ts'
 import type { ServiceSpec } from './service-spec.ts'
 import { parseCopyName, TRANSFER_ID_PATTERN, VOLUME_NAME_PATTERN } from './volume-copies.ts'
 
-const NameSchema = v.pipe(
+export const VolumeNameSchema = v.pipe(
   v.string(),
   v.regex(VOLUME_NAME_PATTERN),
   v.check((name) => !parseCopyName(name), 'expected a volume, and not one of its copies'),
@@ -19,8 +19,8 @@ const requestEntries = {
   project: v.string(),
   source: describedString('The absolute path of the folder.'),
   path: v.optional(describedString('Such as `./data`, if the folder belongs to the project.')),
-  volume: NameSchema,
-  key: described(NameSchema, 'The name of the volume in the Compose file.'),
+  volume: VolumeNameSchema,
+  key: described(VolumeNameSchema, 'The name of the volume in the Compose file.'),
 }
 
 export const ConversionRequestSchema = v.strictObject({

@@ -1,6 +1,7 @@
 // The lifecycle hooks of a service, as hosts share them. The field names are fixed.
 import * as v from 'valibot'
 import { readonlyArray, StringListSchema } from '../../lib/json-schemas.ts'
+import { ImageIdentitySchema } from './image-identity.ts'
 
 const hookEntries = {
   user: v.optional(v.string()),
@@ -19,17 +20,8 @@ const InitHookSchema = v.object({
   ...hookEntries,
   /** Absent: the image's command. */
   command: v.optional(StringListSchema),
-  /** Absent: the service's image. The fields mean what they mean in a service's spec. */
-  image: v.optional(
-    v.object({
-      image: v.string(),
-      image_id: v.string(),
-      image_mark: v.string(),
-      image_digest: v.optional(v.string()),
-      image_platform: v.optional(v.string()),
-      image_arch: v.optional(v.string()),
-    }),
-  ),
+  /** Absent: the service's image. */
+  image: v.optional(ImageIdentitySchema),
   /** Otherwise the hook is shared: it runs once, before the first replica starts. */
   per_replica: v.optional(v.boolean()),
 })

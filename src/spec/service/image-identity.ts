@@ -1,13 +1,17 @@
 // How a spec names exactly one image, whatever its tag points to on some host.
 import * as v from 'valibot'
 
-/** The fields mean what they mean in a service's spec. */
 export const ImageIdentitySchema = v.object({
   image: v.string(),
+  /** What `image` resolved to at `serfnode up`. The tag may have moved since. */
   image_id: v.string(),
+  /** A fingerprint of the image that, unlike its id, is the same on every engine. */
   image_mark: v.string(),
+  /** `name@sha256:...`, if a registry has the image. */
   image_digest: v.optional(v.string()),
+  /** Such as `linux/arm64`, if the user chose one. `placement.arch` then names its architecture. */
   image_platform: v.optional(v.string()),
+  /** The architecture of the image `image_id`. Absent in the specs of older releases. */
   image_arch: v.optional(v.string()),
 })
 

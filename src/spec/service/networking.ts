@@ -5,6 +5,7 @@ import { isAddress, isCidr } from '../../lib/ip.ts'
 import {
   dictionary,
   IntegerSchema,
+  PortSchema,
   readonlyArray,
   StringListSchema,
 } from '../../lib/json-schemas.ts'
@@ -22,7 +23,6 @@ export const CidrSchema = v.pipe(
   v.string(),
   v.check((text) => isCidr(text)),
 )
-export const PortSchema = v.pipe(IntegerSchema, v.minValue(1), v.maxValue(65_535))
 
 const IpamConfigSchema = v.object({
   subnet: v.optional(CidrSchema),

@@ -14,6 +14,7 @@ import {
 } from '../../lib/json-schemas.ts'
 import type { RestartPolicy, TemplateSettings, UnhealthyRestarts } from '../types.ts'
 import { ServiceHooksSchema } from './hooks.ts'
+import { ImageIdentitySchema } from './image-identity.ts'
 import { MembersSchema, PrimaryCheckSchema } from './members.ts'
 import { MountedPathSchema } from './mounted-paths.ts'
 import { hasFixedAddress, ServiceNetworkingSchema } from './networking.ts'
@@ -101,17 +102,7 @@ export const ServiceSpecSchema = v.object({
   /** `up --timeout`: the grace period of the containers that it replaces or scales away, in seconds. */
   replace_timeout: v.optional(v.pipe(IntegerSchema, v.minValue(0))),
   replicas: ReplicaCountSchema,
-  image: v.string(),
-  /** What `image` resolved to at `serfnode up`. The tag may have moved since. */
-  image_id: v.string(),
-  /** A fingerprint of the image that, unlike its id, is the same on every engine. */
-  image_mark: v.string(),
-  /** `name@sha256:...`, if a registry has the image. */
-  image_digest: v.optional(v.string()),
-  /** Such as `linux/arm64`, if the user chose one. `placement.arch` then names its architecture. */
-  image_platform: v.optional(v.string()),
-  /** The architecture of the image `image_id`. Absent in the specs of older releases. */
-  image_arch: v.optional(v.string()),
+  ...ImageIdentitySchema.entries,
   placement: PlacementSpecSchema,
   container: partlyChecked<ContainerConfig>(nonArrayObject({})),
   host: partlyChecked<HostConfig>(nonArrayObject({})),

@@ -2,8 +2,8 @@
 import * as v from 'valibot'
 import { described, describedString, type InferReadonly } from '../../lib/described-schemas.ts'
 import { CountSchema } from '../../lib/json-schemas.ts'
+import { VolumeNameSchema } from './folder-conversion.ts'
 import { isServiceKey } from './schema.ts'
-import { parseCopyName, VOLUME_NAME_PATTERN } from './volume-copies.ts'
 
 const ServiceKeySchema = v.pipe(
   describedString('`PROJECT/NAME`'),
@@ -11,11 +11,7 @@ const ServiceKeySchema = v.pipe(
 )
 
 export const SetVolumeSchema = v.strictObject({
-  name: v.pipe(
-    v.string(),
-    v.regex(VOLUME_NAME_PATTERN),
-    v.check((name) => !parseCopyName(name), 'expected a volume, and not one of its copies'),
-  ),
+  name: VolumeNameSchema,
   service: v.optional(ServiceKeySchema),
   anonymous: v.optional(
     described(

@@ -1,5 +1,5 @@
 import { CLUSTER_NAME_RULE } from '../../../../src/spec/compose/cluster-name.ts'
-import type { SettingDocs } from '../../../../src/spec/compose/key-doc.ts'
+import type { SettingDocs } from '../setting-doc.ts'
 
 export const CLUSTER_DOCS: SettingDocs = {
   cluster: {

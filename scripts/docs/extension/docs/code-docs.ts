@@ -1,5 +1,5 @@
-import type { SettingDocs } from '../../../../src/spec/compose/key-doc.ts'
 import { MAX_PROJECT_HANDLERS } from '../../../../src/spec/service/project-handlers.ts'
+import type { SettingDocs } from '../setting-doc.ts'
 
 const guide = 'deploy/cluster-aware-apps.md'
 

@@ -1,4 +1,4 @@
-import type { SettingDocs } from '../../../../src/spec/compose/key-doc.ts'
+import type { SettingDocs } from '../setting-doc.ts'
 
 export const DATA_DOCS: SettingDocs = {
   backup: {

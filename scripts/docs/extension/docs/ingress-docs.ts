@@ -1,5 +1,5 @@
-import type { SettingDocs } from '../../../../src/spec/compose/key-doc.ts'
 import { ROUTE_KEY_LIST } from '../../../../src/spec/ingress/route-keys.ts'
+import type { SettingDocs } from '../setting-doc.ts'
 
 export const INGRESS_DOCS: SettingDocs = {
   ingress: {

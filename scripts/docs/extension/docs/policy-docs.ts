@@ -1,9 +1,9 @@
-import type { SettingDocs } from '../../../../src/spec/compose/key-doc.ts'
 import {
   ALERT_FORMATS,
   MAX_ALERT_URLS,
   RECEIVER_KINDS,
 } from '../../../../src/spec/service/policies.ts'
+import type { SettingDocs } from '../setting-doc.ts'
 
 const URLS = `URL, or a list of up to ${MAX_ALERT_URLS}`
 

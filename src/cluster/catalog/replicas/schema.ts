@@ -7,6 +7,7 @@ import * as v from 'valibot'
 import {
   CountSchema,
   dictionary,
+  PortSchema,
   readonlyArray,
   StringListSchema,
 } from '../../../lib/json-schemas.ts'
@@ -30,7 +31,6 @@ const AddressSchema = v.pipe(
   v.string(),
   v.check((text) => isIP(text) !== 0 && !text.includes('%')),
 )
-const PortSchema = v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(65_535))
 
 const CatalogHostSchema = v.object({
   id: v.string(),

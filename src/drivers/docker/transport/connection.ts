@@ -2,7 +2,7 @@
 // and turns error statuses into DockerErrors.
 
 import type { Duplex } from 'node:stream'
-import { deferred } from '../../../lib/async.ts'
+import { deferred, readUpTo } from '../../../lib/async.ts'
 import type { EngineEndpoint } from '../endpoint/endpoint.ts'
 import { DockerError, isDockerError } from '../errors.ts'
 import type { Deadline } from './deadline.ts'
@@ -202,19 +202,9 @@ export const readAll = async (
   operation: string,
   maxBytes: number,
 ): Promise<{ text: string; data: Buffer }> => {
-  const chunks: Buffer[] = []
-  let size = 0
-  for await (const chunk of bytes) {
-    size += chunk.length
-    if (size > maxBytes)
-      throw new DockerError(
-        'malformed',
-        `${operation}: the response is larger than ${maxBytes} bytes`,
-      )
-    chunks.push(chunk)
-  }
-  const data = Buffer.concat(chunks)
-  return { data, text: data.toString('utf8') }
+  const data = await readUpTo(bytes, maxBytes)
+  if (data.length <= maxBytes) return { data, text: data.toString('utf8') }
+  throw new DockerError('malformed', `${operation}: the response is larger than ${maxBytes} bytes`)
 }
 
 const formatQuery = (query: EngineCall['query'] = {}): string => {

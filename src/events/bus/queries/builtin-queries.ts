@@ -1,6 +1,7 @@
 import type { NodeInfo, Ports } from '../../../cluster/catalog/catalog.ts'
 import { encodePortChunk, parseChunkRequest } from '../../../cluster/catalog/port-chunks.ts'
 import { sortedPortKeys } from '../../../cluster/catalog/ports.ts'
+import { tryParseJson } from '../../../lib/json-schemas.ts'
 import { maxAnswerBytes } from '../limits.ts'
 
 /** The data for the two queries of 2015 that every node answers itself: `where` and `ports`. */
@@ -71,10 +72,4 @@ const truncatedPortsAnswer = ({ id, service_ip, ports }: LocalNodeInfo): string 
   return answer
 }
 
-const parsePayload = (payload: string): { role?: unknown } => {
-  try {
-    return JSON.parse(payload) ?? {}
-  } catch {
-    return {}
-  }
-}
+const parsePayload = (payload: string): { role?: unknown } => tryParseJson(payload) ?? {}

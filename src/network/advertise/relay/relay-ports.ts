@@ -1,17 +1,9 @@
 import type { PortMap } from '../../../drivers/docker/container-types.ts'
+import type { ChildPort } from '../../../spec/types.ts'
 import { findHostBindings, type HostBinding } from '../published-ports.ts'
 
-/** A port of the node to publish. Without `host`, any free host port will do. */
-export type RequestedPort = {
-  container: number
-  protocol: 'tcp' | 'udp'
-  host?: number
-  /** The host address to bind; all by default. */
-  address?: string
-}
-
 /** A port that a relay publishes. Saved on disk, where the proxy is called `forwarder`. */
-export type RelayPort = RequestedPort & {
+export type RelayPort = ChildPort & {
   use: 'gossip' | 'peer' | 'forwarder' | 'service'
   /** The host port must be exactly `host`. */
   fixed?: boolean
@@ -21,7 +13,7 @@ export type RelayPort = RequestedPort & {
  * Whether any TCP port is not published under its own number, so that other hosts need the proxy.
  */
 export const needsProxyPort = (
-  ports: readonly Pick<RequestedPort, 'container' | 'protocol'>[],
+  ports: readonly Pick<ChildPort, 'container' | 'protocol'>[],
   published: PortMap,
 ): boolean =>
   ports.some(
@@ -39,7 +31,7 @@ export const findUnpublishedPorts = (
   }: {
     configured: { serf_port?: number }
     listen: { gossip: number; peer?: number; proxy?: number }
-    ports: readonly RequestedPort[]
+    ports: readonly ChildPort[]
   },
   {
     gossip,

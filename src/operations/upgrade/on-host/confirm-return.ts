@@ -5,6 +5,7 @@ import { CommandError } from '../../../lib/command-error.ts'
 import { describeError } from '../../../lib/errors.ts'
 import { deadlineSignal, pollUntil } from '../../../lib/time.ts'
 import type { HostView, PlacementView, ReplicaView } from '../../../views/placement-view.ts'
+import { replicaName } from '../../../views/text/replica-labels.ts'
 import type { NodeSession } from '../../replace-node/session.ts'
 
 const MAX_WITNESSES = 3
@@ -62,16 +63,13 @@ const listPeers = ({ self, hosts }: PlacementView): HostView[] =>
 
 const isAtWork = ({ state }: HostView): boolean => state === 'up' || state === 'drained'
 
-const nameOf = ({ project, service, number }: ReplicaView): string =>
-  `${project}/${service}.${number}`
-
 /** The replicas that were ready on this host, as they are `now`. */
 const followReplicas = (before: PlacementView, now: PlacementView): ReplicaView[] => {
   const own = before.replicas.filter(
     ({ host, ready, run }) => host === before.self && ready && !run,
   )
   return now.replicas.filter((replica) =>
-    own.some((each) => nameOf(each) === nameOf(replica) && each.only === replica.only),
+    own.some((each) => replicaName(each) === replicaName(replica) && each.only === replica.only),
   )
 }
 
@@ -89,10 +87,10 @@ export const findReturnProblem = (
     ({ host, ready, status }) =>
       host === now.self && !ready && (!status || NOT_ADOPTED.includes(status.state)),
   )
-  return waiting && `the node has not taken over ${nameOf(waiting)}`
+  return waiting && `the node has not taken over ${replicaName(waiting)}`
 }
 
 export const listMovedReplicas = (before: PlacementView, now: PlacementView): string[] =>
   followReplicas(before, now)
     .filter(({ host }) => host !== undefined && host !== before.self)
-    .map(nameOf)
+    .map(replicaName)

@@ -1,13 +1,6 @@
 // What the reference says about the keys of `x-serfnode`. Which keys exist, where they may stand and
 // which are required is not written here: `settings.ts` takes that from the parsers.
-
-/** All texts are Markdown without links, since editors show them too. */
-export type KeyDoc = {
-  meaning: string
-  /** Needed unless the parser's schema says all: a boolean, a choice, a range. */
-  type?: string
-  default?: string
-}
+import type { KeyDoc } from '../../../src/spec/ingress/route-keys.ts'
 
 /** A key directly below `x-serfnode`. */
 export type SettingDoc = KeyDoc & {
