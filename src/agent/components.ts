@@ -15,7 +15,6 @@ import type { ChildControl } from '../runtime/children/child-control.ts'
 import { extraHosts } from '../runtime/children/extra-hosts.ts'
 import { removeOrphanedHelpers } from '../runtime/children/orphaned-helpers.ts'
 import { cleanUpAfterSwarmTask } from '../runtime/children/swarm-cleanup.ts'
-import type { Settings } from '../spec/types.ts'
 import { serveNodeHttp, toCatalogApi } from './api/http-api.ts'
 import type { ChildDependencies } from './catalog/child-dependencies.ts'
 import type { NodeReplicas } from './catalog/node-replicas.ts'
@@ -35,22 +34,21 @@ import type { ApiCallers } from './host/projects/api-callers.ts'
 import type { NodeDns } from './network/dns.ts'
 import type { NodeProxy } from './network/proxy.ts'
 import type { NodeReachability } from './network/reachability.ts'
-import type { BootRecord } from './node/boot.ts'
-import { describeLocalNode, type LocalEngine } from './node/local-node.ts'
+import { describeLocalNode } from './node/local-node.ts'
 import { writeAgentUp, writeMe } from './node/me-files.ts'
 import { DNS_DIR, HOSTS_FILE, SHARED_DIR } from './node/paths.ts'
 import type { StatusFile } from './node/status.ts'
 import type { NodeRole } from './role/role.ts'
 import { followHost } from './runtime/follow-host.ts'
 import { createUsageSampler } from './runtime/usage-sampler.ts'
+import type { NodeContext } from './wiring/node-context.ts'
 
-type ComponentsOptions = {
-  settings: Settings
-  boot: BootRecord
+type ComponentsOptions = Pick<
+  NodeContext,
+  'settings' | 'boot' | 'engine' | 'catalog' | 'log' | 'signal'
+> & {
   isAgentRestart: boolean
-  engine: LocalEngine | undefined
   childControl: ChildControl
-  catalog: Catalog
   replicas: NodeReplicas
   roleDetails: NodeRoleDetails
   serviceNames: ServiceNames
@@ -73,8 +71,6 @@ type ComponentsOptions = {
   status: StatusFile
   /** Resolves when Serf first answers. */
   up: Promise<void>
-  log: Logger
-  signal: AbortSignal
 }
 
 /** The agent's long-running components, by name. Each returns on abort and may be restarted. */

@@ -5,33 +5,27 @@ import {
 } from '../../api/server/listener/configure-listeners.ts'
 import type { ChannelView, LogLineView, NodeApi } from '../../api/server/node-api.ts'
 import { serveHttp } from '../../api/server/serve-http.ts'
-import type { Catalog } from '../../cluster/catalog/catalog.ts'
 import type { ContainerLogLine } from '../../drivers/docker/log-lines.ts'
 import type { CountedEvents } from '../../events/bus/event-counts.ts'
 import type { EventHistory } from '../../events/bus/types.ts'
 import type { HandlerReport } from '../../events/handlers/types.ts'
 import { mergeChanges } from '../../lib/feed.ts'
-import type { Logger } from '../../lib/log.ts'
 import type { ChildControl } from '../../runtime/children/child-control.ts'
-import type { Settings } from '../../spec/types.ts'
 import type { NodeReplicas } from '../catalog/node-replicas.ts'
 import type { NodeRoleDetails } from '../catalog/node-role-details.ts'
 import type { ServiceNames } from '../catalog/service-names.ts'
 import type { PeerChannel } from '../cluster/peer-channel.ts'
 import type { NodeProxy } from '../network/proxy.ts'
-import type { LocalEngine } from '../node/local-node.ts'
 import { CONTROL_SOCKET } from '../node/paths.ts'
 import type { StatusFile } from '../node/status.ts'
+import type { NodeContext } from '../wiring/node-context.ts'
 import { createEngineTunnels } from './engine-tunnels.ts'
 
-type NodeHttpOptions = {
-  settings: Settings
+type NodeHttpOptions = Pick<NodeContext, 'settings' | 'catalog' | 'engine' | 'log' | 'signal'> & {
   childControl: ChildControl
-  catalog: Catalog
   events: CountedEvents & { history: EventHistory; body(digest: string): Buffer | undefined }
   status: StatusFile
   handlers(): readonly HandlerReport[]
-  engine: LocalEngine | undefined
   replicas: NodeReplicas
   roleDetails: NodeRoleDetails
   serviceNames: ServiceNames
@@ -51,8 +45,6 @@ type NodeHttpOptions = {
   records: Pick<NodeApi, 'kv' | 'table'>
   /** The address of the peer channel; port 0 disables it. */
   peerAddress: { host: string; port: number }
-  log: Logger
-  signal: AbortSignal
 }
 
 /** Serves the node's HTTP API on every configured listener until the signal aborts. */

@@ -11,11 +11,8 @@ import { gossipKeys } from '../../cluster/secret/secret.ts'
 import type { SerfConnection } from '../../drivers/serf/client.ts'
 import type { SerfLogLine } from '../../drivers/serf/log-line.ts'
 import { createSerialQueue, deferred } from '../../lib/async.ts'
-import type { Logger } from '../../lib/log.ts'
 import { pause } from '../../lib/time.ts'
 import { localAddresses } from '../../network/advertise/local-address.ts'
-import type { Settings } from '../../spec/types.ts'
-import type { BootRecord } from '../node/boot.ts'
 import { STOPPING_FILE } from '../node/paths.ts'
 import { regroup } from '../serf/regroup.ts'
 import {
@@ -28,14 +25,12 @@ import {
   writeSerfFiles,
 } from '../serf/serf-service.ts'
 import { createSerfSession } from '../serf/serf-session.ts'
+import type { NodeContext } from '../wiring/node-context.ts'
 import type { EngineNodes } from './engine-nodes.ts'
 import { createJoiner } from './joiner.ts'
 import type { NodePartition } from './partition.ts'
 
-type MembershipOptions = {
-  settings: Settings
-  boot: BootRecord
-  catalog: Catalog
+type MembershipOptions = Pick<NodeContext, 'settings' | 'boot' | 'catalog' | 'log' | 'signal'> & {
   engineNodes: EngineNodes | undefined
   /** The advertisement that Serf starts with, unless it is already running. */
   advertisement(): NodeAdvertisement
@@ -59,8 +54,6 @@ type MembershipOptions = {
   onMessage(message: SerfUserMessage): void
   /** Receives each line of Serf's log. `isOld` marks lines from before this agent connected. */
   onSerfLine(line: SerfLogLine, isOld: boolean): void
-  log: Logger
-  signal: AbortSignal
 }
 
 const RESTART_TIMEOUT_MS = 20_000

@@ -1,4 +1,3 @@
-import type { Catalog } from '../../cluster/catalog/catalog.ts'
 import type { LocalNodeState } from '../../cluster/catalog/local-node-state.ts'
 import {
   createEventBus,
@@ -9,15 +8,12 @@ import { countEvents } from '../../events/bus/event-counts.ts'
 import type { EventHandlers } from '../../events/bus/types.ts'
 import { untilJoined } from '../../events/bus/until-joined.ts'
 import { deferred } from '../../lib/async.ts'
-import type { Logger } from '../../lib/log.ts'
 import type { ChildProcess } from '../../runtime/children/children-view.ts'
 import type { PeerChannel } from '../cluster/peer-channel.ts'
-import type { BootRecord } from '../node/boot.ts'
+import type { NodeContext } from '../wiring/node-context.ts'
 
-type AgentEventsOptions = {
-  boot: BootRecord
+type AgentEventsOptions = Pick<NodeContext, 'boot' | 'catalog' | 'log' | 'signal'> & {
   isAgentRestart: boolean
-  catalog: Catalog
   localNode: LocalNodeState
   /** The event history file, which lasts as long as the container runs. */
   path: string
@@ -31,8 +27,6 @@ type AgentEventsOptions = {
   handlers: EventHandlers
   /** Transfers payloads that are too large for gossip. */
   channel: Pick<PeerChannel, 'fetch' | 'isOpen'>
-  log: Logger
-  signal: AbortSignal
 }
 
 /** Wires up the event bus. Emits `start` once Serf is up and all children are running. */

@@ -6,16 +6,13 @@ import type { HandlerReport, ModuleClient } from '../../events/handlers/dispatch
 import { type DeclaredHandler, findHandlers } from '../../events/handlers/find-handlers.ts'
 import { writeReports } from '../../events/handlers/write-reports.ts'
 import { deferred } from '../../lib/async.ts'
-import type { Logger } from '../../lib/log.ts'
-import type { HandlerSettings, Settings } from '../../spec/types.ts'
+import type { HandlerSettings } from '../../spec/types.ts'
 import type { HandlerAssignment, ProjectHandlers } from '../host/projects/project-handlers.ts'
-import type { BootRecord } from '../node/boot.ts'
 import { HANDLER_DIRS, HANDLERS_DIR, HANDLERS_FILE, MODULE_HOST } from '../node/paths.ts'
 import type { StatusFile } from '../node/status.ts'
+import type { NodeContext } from '../wiring/node-context.ts'
 
-type NodeHandlersOptions = {
-  settings: Settings
-  boot: BootRecord
+type NodeHandlersOptions = Pick<NodeContext, 'settings' | 'boot' | 'log' | 'signal'> & {
   localNode: LocalNodeState
   /** The Docker socket, for handlers that request it. */
   socketPath: string | undefined
@@ -26,8 +23,6 @@ type NodeHandlersOptions = {
   /** Receives warnings about handlers that cannot run. */
   status: StatusFile
   onHandled(eventId: string, handled: HandlerResult): void
-  log: Logger
-  signal: AbortSignal
 }
 
 export type NodeHandlers = EventHandlers & {

@@ -1,36 +1,29 @@
-import type { Catalog } from '../../cluster/catalog/catalog.ts'
 import type { ReplicaSource } from '../../cluster/catalog/replicas/replica-catalog.ts'
 import type { Kv } from '../../cluster/store/kv.ts'
 import type { FileToWrite } from '../../drivers/docker/api/archive.ts'
 import { untilJoined } from '../../events/bus/until-joined.ts'
 import type { TemplateSource } from '../../events/templates/template-data.ts'
 import { mergeChanges } from '../../lib/feed.ts'
-import type { Logger } from '../../lib/log.ts'
 import { pollUntil, untilAborted } from '../../lib/time.ts'
 import { inspectChildren } from '../../runtime/children/observe-children.ts'
 import { LABEL } from '../../runtime/labels.ts'
-import type { Settings } from '../../spec/types.ts'
 import type { ServiceNames } from '../catalog/service-names.ts'
 import type { NodeProxy } from '../network/proxy.ts'
-import type { BootRecord } from '../node/boot.ts'
-import type { LocalEngine } from '../node/local-node.ts'
+import type { NodeContext } from '../wiring/node-context.ts'
 import type { ConfiguredTemplate } from './template-delivery.ts'
 
 const ROUTING_TIMEOUT_MS = 30_000
 
-type NodeTemplatesOptions = {
-  settings: Settings
-  boot: BootRecord
-  engine: LocalEngine | undefined
-  catalog: Catalog
+type NodeTemplatesOptions = Pick<
+  NodeContext,
+  'settings' | 'boot' | 'engine' | 'catalog' | 'log' | 'signal'
+> & {
   replicas: ReplicaSource
   serviceNames: ServiceNames
   kv: Kv
   proxy: Pick<NodeProxy, 'names' | 'ips' | 'routedServices'>
   /** Called with undefined when the problem with `topic` is resolved. */
   onProblem(topic: string, problem: string | undefined): void
-  log: Logger
-  signal: AbortSignal
 }
 
 export type NodeTemplates = {

@@ -1,7 +1,6 @@
 import { rejoin } from '../../cluster/join/rejoin.ts'
 import { wakeOnDockerEvent } from '../../drivers/docker/wake-on-event.ts'
 import { createSerialQueue, createWaker, runTogether } from '../../lib/async.ts'
-import type { Logger } from '../../lib/log.ts'
 import { untilAborted } from '../../lib/time.ts'
 import { decideReachability } from '../../network/advertise/decide-reachability.ts'
 import { localAddresses, watchLocalAddresses } from '../../network/advertise/local-address.ts'
@@ -10,16 +9,16 @@ import { isGossipBoundToAddress } from '../../network/advertise/published-ports.
 import { watchAdvertiseAddress } from '../../network/advertise/watch-address.ts'
 import { watchReachability } from '../../network/advertise/watch-reachability.ts'
 import { LABEL } from '../../runtime/labels.ts'
-import type { Settings } from '../../spec/types.ts'
 import { type BootRecord, saveBoot, withHostAddress, withNewAddress } from '../node/boot.ts'
 import { type LocalEngine, refreshLocalEngine } from '../node/local-node.ts'
 import { stopSerf } from '../serf/serf-service.ts'
+import type { NodeContext } from '../wiring/node-context.ts'
 import { createEngineNeighborFinder, toAdvertiseOptions } from './advertise-context.ts'
 
-type AddressWatcherOptions = {
-  settings: Settings
-  boot: BootRecord
-  engine: LocalEngine | undefined
+type AddressWatcherOptions = Pick<
+  NodeContext,
+  'settings' | 'boot' | 'engine' | 'log' | 'signal'
+> & {
   /** The number of live members. */
   members(): number
   /** Whether a TCP connection to this `ip:port` succeeds. */
@@ -33,8 +32,6 @@ type AddressWatcherOptions = {
   onWarning(warning: string | undefined): void
   /** Exits the agent, so that its supervisor restarts it. */
   restart(): void
-  log: Logger
-  signal: AbortSignal
 }
 
 const NOT_APPLIED = 'the new address or cluster_bind of this host is not applied yet'

@@ -1,6 +1,5 @@
 import { resolveSeedAddresses } from '../../cluster/join/seed-addresses.ts'
 import { readPeers } from '../../cluster/partition/peers-file.ts'
-import type { Logger } from '../../lib/log.ts'
 import { collectNetworkFacts } from '../../network/advertise/collect-facts.ts'
 import type {
   AdvertiseEngine,
@@ -13,6 +12,7 @@ import type { ChildPort, Settings } from '../../spec/types.ts'
 import { createClusterFilter } from '../cluster/engine-nodes.ts'
 import { readContainerBoot } from '../node/boot.ts'
 import type { LocalEngine } from '../node/local-node.ts'
+import type { NodeContext } from '../wiring/node-context.ts'
 
 /** The engine as the network code uses it: its helper containers get the labels of this node. */
 export const toHelperEngine = (
@@ -57,17 +57,13 @@ const findRemoteAddresses = async (
   return [...seeds, ...addressesOutsideBridges(networks, members)]
 }
 
-type AdvertiseContext = {
-  settings: Settings
-  engine: LocalEngine | undefined
+type AdvertiseContext = Pick<NodeContext, 'settings' | 'engine' | 'log' | 'signal'> & {
   /** The node name. */
   name: string
   /** Finds the cluster's nodes on this engine, and caches what it reads from them. */
   neighbors?: EngineNeighborFinder | undefined
   /** The address that the node currently advertises. */
   advertised?: string | undefined
-  log: Logger
-  signal: AbortSignal
 }
 
 /** Builds the options with which network/advertise determines how this node is reached. */

@@ -1,24 +1,15 @@
-import type { Catalog } from '../../cluster/catalog/catalog.ts'
 import { createBlockedUdpDetector } from '../../cluster/diagnostics/blocked-udp.ts'
 import type { BlameOverload } from '../../cluster/diagnostics/overload-advice.ts'
 import { checkReachability } from '../../cluster/diagnostics/reachability-check.ts'
 import { createReachabilityResponder } from '../../cluster/diagnostics/reachability-responder.ts'
 import type { SerfQuerier } from '../../cluster/membership/query-member.ts'
-import type { Logger } from '../../lib/log.ts'
 import { canConnectTcp } from '../../lib/net.ts'
-import type { Advice } from '../../lib/steps.ts'
-import type { Settings } from '../../spec/types.ts'
 import type { PeerChannel } from '../cluster/peer-channel.ts'
-import type { BootRecord } from '../node/boot.ts'
-import type { LocalEngine } from '../node/local-node.ts'
+import type { NodeContext } from '../wiring/node-context.ts'
 import { rejoinOnAddressChange } from './address-watcher.ts'
 import { createNodeRelay } from './relay.ts'
 
-type NodeReachabilityOptions = {
-  settings: Settings
-  boot: BootRecord
-  engine: LocalEngine | undefined
-  catalog: Catalog
+type NodeReachabilityOptions = NodeContext & {
   /** A function, because the session is created later: it delivers its messages here. */
   session(): {
     commands(): SerfQuerier
@@ -26,13 +17,10 @@ type NodeReachabilityOptions = {
   }
   channel: Pick<PeerChannel, 'received'>
   blameOverload: BlameOverload
-  onProblem(topic: string, problem: string | Advice | undefined): void
   /** Called when the ports that the relay publishes for the children change. */
   onPublished(): void
   /** Exits the agent, so that its supervisor restarts it. */
   restart(): void
-  log: Logger
-  signal: AbortSignal
 }
 
 const CONNECT_TIMEOUT_MS = 1_000

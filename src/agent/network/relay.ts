@@ -1,24 +1,19 @@
 import type { PortMap } from '../../drivers/docker/container-types.ts'
 import { createWaker } from '../../lib/async.ts'
-import type { Logger } from '../../lib/log.ts'
 import type { Advice } from '../../lib/steps.ts'
 import { watchLocalAddresses } from '../../network/advertise/local-address.ts'
 import type { RelaySpec } from '../../network/advertise/relay/relay-container.ts'
 import { superviseRelay } from '../../network/advertise/relay/supervise-relay.ts'
 import type { Settings } from '../../spec/types.ts'
-import type { BootRecord } from '../node/boot.ts'
 import { type LocalEngine, refreshLocalEngine } from '../node/local-node.ts'
+import type { NodeContext } from '../wiring/node-context.ts'
 import { toHelperEngine } from './advertise-context.ts'
 
-type NodeRelayOptions = {
+type NodeRelayOptions = Pick<NodeContext, 'boot' | 'engine' | 'log' | 'signal'> & {
   settings: Pick<Settings, 'forwarder_port'>
-  boot: BootRecord
-  engine: LocalEngine | undefined
   onProblem(problem: string | Advice | undefined): void
   /** Called when the ports that the relay publishes for the children change. */
   onPublished(): void
-  log: Logger
-  signal: AbortSignal
 }
 
 /** Supervises the relay that publishes this node's ports on its host, if the node has one. */

@@ -8,21 +8,17 @@ import {
 import type { KnownMember } from '../../cluster/partition/known-members.ts'
 import { runOnEachChange } from '../../lib/async.ts'
 import { writeAtomic } from '../../lib/files.ts'
-import type { Logger } from '../../lib/log.ts'
 import { untilAborted } from '../../lib/time.ts'
 import { readFoundingMarker, writeFoundingMarker } from '../../runtime/volumes/founding-marker.ts'
 import { nodeVolumeScope } from '../../runtime/volumes/owned-volumes.ts'
 import type { Settings } from '../../spec/types.ts'
-import type { BootRecord } from '../node/boot.ts'
-import type { LocalEngine } from '../node/local-node.ts'
 import { SHARED_DIR } from '../node/paths.ts'
+import type { NodeContext } from '../wiring/node-context.ts'
 
 const FOUNDING_FILE = `${SHARED_DIR}/founding`
 
-type NodeFoundingOptions = {
+type NodeFoundingOptions = Pick<NodeContext, 'boot' | 'engine' | 'log' | 'signal'> & {
   settings: Pick<Settings, 'founders' | 'dns'>
-  boot: BootRecord
-  engine: LocalEngine | undefined
   catalog: Pick<Catalog, 'snapshot' | 'changes'>
   /** The members that were known before this start. */
   remembered: readonly KnownMember[]
@@ -33,8 +29,6 @@ type NodeFoundingOptions = {
   onFounded(): Promise<unknown>
   /** Called when the decision changes, so that the children may start. */
   onChange(): void
-  log: Logger
-  signal: AbortSignal
 }
 
 /** Decides whether the application in the children bootstraps its cluster or joins existing members. */

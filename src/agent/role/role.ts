@@ -1,25 +1,20 @@
-import type { Catalog } from '../../cluster/catalog/catalog.ts'
 import type { LocalNodeState } from '../../cluster/catalog/local-node-state.ts'
 import type { NodeAdvertisement } from '../../cluster/catalog/tags.ts'
 import type { KnownMember } from '../../cluster/partition/known-members.ts'
 import type { EmitEvent, EventRecord } from '../../events/bus/types.ts'
-import type { Logger } from '../../lib/log.ts'
 import type { ChildControl } from '../../runtime/children/child-control.ts'
-import type { Settings } from '../../spec/types.ts'
-import type { BootRecord } from '../node/boot.ts'
-import type { LocalEngine } from '../node/local-node.ts'
 import type { SavedRole } from '../node/saved-role.ts'
 import type { StatusFile } from '../node/status.ts'
+import type { NodeContext } from '../wiring/node-context.ts'
 import { createNodeFounding } from './founding.ts'
 import { createLeadership } from './leadership.ts'
 import { createNodeDrain } from './node-drain.ts'
 
-type NodeRoleOptions = {
-  settings: Settings
-  boot: BootRecord
+type NodeRoleOptions = Pick<
+  NodeContext,
+  'settings' | 'boot' | 'engine' | 'catalog' | 'log' | 'signal'
+> & {
   savedRole: SavedRole
-  engine: LocalEngine | undefined
-  catalog: Catalog
   localNode: LocalNodeState
   remembered: readonly KnownMember[]
   republish(advertisement: NodeAdvertisement): Promise<void>
@@ -30,8 +25,6 @@ type NodeRoleOptions = {
   status: StatusFile
   /** Called when the children may be able to start, or their files have changed. */
   onChange(): void
-  log: Logger
-  signal: AbortSignal
 }
 
 /** Combines this node's state within its role: leadership, founding and draining. */

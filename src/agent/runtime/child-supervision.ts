@@ -1,7 +1,6 @@
 import type { PortMap } from '../../drivers/docker/container-types.ts'
 import { describeError } from '../../lib/errors.ts'
 import { readFileIfExists, writeAtomic } from '../../lib/files.ts'
-import type { Logger } from '../../lib/log.ts'
 import type { ChildrenView } from '../../runtime/children/children-view.ts'
 import { STOP_TIMEOUT_FILE } from '../../runtime/children/stop-node-container.ts'
 import {
@@ -9,24 +8,23 @@ import {
   superviseChildren,
 } from '../../runtime/children/supervise-children.ts'
 import { isSwarmTask } from '../../runtime/swarm-task.ts'
-import type { Settings } from '../../spec/types.ts'
 import type { ChildDependencies } from '../catalog/child-dependencies.ts'
 import type { NodeTemplates } from '../events/templates.ts'
-import type { BootRecord } from '../node/boot.ts'
-import { type LocalEngine, NO_SOCKET } from '../node/local-node.ts'
+import { NO_SOCKET } from '../node/local-node.ts'
 import { createMeFiles } from '../node/me-files.ts'
 import { CHILD_EXITS_FILE, CHILD_RESTARTS_FILE, SWARM_TASK_FILE } from '../node/paths.ts'
+import type { NodeContext } from '../wiring/node-context.ts'
 
 /** Docker's default time between SIGTERM and SIGKILL. */
 const DEFAULT_STOP_TIMEOUT_S = 10
 /** The part of the stop timeout that is reserved for the rest of the node's shutdown. */
 const SHUTDOWN_RESERVE_MS = 3_500
 
-type ChildSupervisionOptions = {
-  engine: LocalEngine | undefined
-  settings: Settings
+type ChildSupervisionOptions = Pick<
+  NodeContext,
+  'engine' | 'settings' | 'boot' | 'log' | 'signal'
+> & {
   privatePaths: readonly string[]
-  boot: BootRecord
   dependencies: ChildDependencies
   /** The rendered templates that a child gets before each start. */
   templateFiles: NodeTemplates['filesOf']
@@ -36,8 +34,6 @@ type ChildSupervisionOptions = {
   isDrained(): boolean
   /** The ports that the node's relay publishes. */
   relayed(): PortMap
-  log: Logger
-  signal: AbortSignal
   onChange(view: ChildrenSummary): void
 }
 

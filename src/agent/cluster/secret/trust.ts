@@ -2,10 +2,8 @@
 // up its replacement.
 
 import type { NodeApi } from '../../../api/server/node-api.ts'
-import type { Catalog } from '../../../cluster/catalog/catalog.ts'
 import type { LocalNodeState } from '../../../cluster/catalog/local-node-state.ts'
-import type { NodeAdvertisement } from '../../../cluster/catalog/tags.ts'
-import { STATE_TABLE } from '../../../cluster/catalog/tags.ts'
+import { type NodeAdvertisement, STATE_TABLE } from '../../../cluster/catalog/tags.ts'
 import { ClusterError } from '../../../cluster/cluster-error.ts'
 import type { AcquiredSecret, SecretEngine } from '../../../cluster/secret/acquire-secret.ts'
 import { rejoinWithToken } from '../../../cluster/secret/replace/catch-up.ts'
@@ -19,12 +17,11 @@ import { clusterId } from '../../../cluster/secret/secret.ts'
 import { saveSecret } from '../../../cluster/secret/secret-file.ts'
 import { createSecretStore, type SecretStore } from '../../../cluster/secret/secret-store.ts'
 import { createSerialQueue, deferred } from '../../../lib/async.ts'
-import type { Logger } from '../../../lib/log.ts'
 import type { Advice } from '../../../lib/steps.ts'
 import { monotonicNow, pause, untilAborted } from '../../../lib/time.ts'
 import type { Settings } from '../../../spec/types.ts'
 import type { NodeProxy } from '../../network/proxy.ts'
-import type { BootRecord } from '../../node/boot.ts'
+import type { NodeContext } from '../../wiring/node-context.ts'
 import { createNodeKeys } from '../keys.ts'
 import type { Membership } from '../membership.ts'
 import type { NodePartition } from '../partition.ts'
@@ -33,11 +30,9 @@ import type { SharedTables } from '../shared-tables.ts'
 import { createSecretPeers } from './secret-peers.ts'
 import { createSecretSwitch } from './secret-switch.ts'
 
-type NodeTrustOptions = {
+type NodeTrustOptions = Pick<NodeContext, 'boot' | 'catalog' | 'log' | 'signal'> & {
   settings: Pick<Settings, 'host' | 'insecure'>
-  boot: BootRecord
   isAgentRestart: boolean
-  catalog: Catalog
   membership: Membership
   partition: NodePartition
   channel: PeerChannel
@@ -49,8 +44,6 @@ type NodeTrustOptions = {
   onClockReset(): void
   /** Called with undefined when the problem with `topic` is resolved. */
   onProblem(topic: string, problem: string | Advice | undefined): void
-  log: Logger
-  signal: AbortSignal
 }
 
 export const createNodeTrust = (options: NodeTrustOptions) => {
