@@ -10,17 +10,17 @@ import { pause, pollUntil, untilAborted } from '../lib/time.ts'
 import type { ChildRequest } from '../runtime/children/child-control.ts'
 import { HostStoreError } from '../runtime/replicas/host-store.ts'
 import { SchedulerError } from '../scheduler/desired-state.ts'
+import { listHealthWarnings } from '../scheduler/health/host-health.ts'
 import { type ClusterState, findRouteTargets } from '../scheduler/state.ts'
 import { type ClusterView, isSyncing, localTaskStatuses } from '../scheduler/view.ts'
 import type { TaskStatus } from '../spec/task/status.ts'
 import { diagnoseCluster } from '../views/diagnosis/cluster-diagnosis.ts'
 import type { ClusterProblem } from '../views/diagnosis/problem.ts'
 import type { toIngressView } from '../views/ingress-view.ts'
-import { toPlacementView } from '../views/placement-view.ts'
+import { currentNotices, toPlacementView } from '../views/placement-view.ts'
 import type { ServiceView } from '../views/service-view.ts'
 import { controlChild } from './control-child.ts'
 import type { HostClock, ProblemReporter } from './environment.ts'
-import { listHostWarnings } from './host-warnings.ts'
 import type { Quarantine } from './identity/quarantine.ts'
 import { createProjectActions } from './project-actions.ts'
 import type { RunningHost } from './running-host.ts'
@@ -235,3 +235,16 @@ export const createHostServices = (options: HostServicesOptions) => {
 }
 
 export type HostServices = ReturnType<typeof createHostServices>
+
+/** By topic: what the scheduler adds to the status of this host's node. `clock` is in Unix ms. */
+const listHostWarnings = (
+  view: ClusterView,
+  clock: number,
+): [topic: string, warning: string | undefined][] => {
+  const host = view.state.hosts.get(view.self)
+  return Object.entries({
+    notices: currentNotices(view, clock).map(({ text }) => text),
+    health: listHealthWarnings(host ?? {}),
+    networks: host?.network?.problems ?? [],
+  }).map(([topic, texts]) => [topic, texts.join('; ') || undefined])
+}

@@ -19,7 +19,8 @@ import { concernsIngress, dropUnusedRoutes } from '../scheduler/ingress/drop-rou
 import { placeOneOff } from '../scheduler/place-one-off.ts'
 import { setProjectHandlers } from '../scheduler/project-handlers.ts'
 import { rebalance } from '../scheduler/rebalance.ts'
-import { orderFailureCodec } from '../scheduler/records/kinds.ts'
+import { getRecord, updateRecord } from '../scheduler/records/define-record.ts'
+import { orderFailureCodec, reportedCodec } from '../scheduler/records/kinds.ts'
 import { readDeploys, trimDeploys } from '../scheduler/releases/deploys.ts'
 import { revertServices, rollbackService } from '../scheduler/releases/roll-back.ts'
 import { simulate } from '../scheduler/simulate.ts'
@@ -46,7 +47,6 @@ import type { ServiceView } from '../views/service-view.ts'
 import type { Quarantine } from './identity/quarantine.ts'
 import { createPolicyActions } from './policy-actions.ts'
 import { createReplicaActions } from './replica-actions.ts'
-import { createRiskActions } from './risk-actions.ts'
 import type { RunningHost } from './running-host.ts'
 
 type ProjectActionsOptions = {
@@ -238,3 +238,28 @@ export const createProjectActions = ({
     },
   }
 }
+
+// The calls of the projects API about what one host's death would stop.
+
+const TOPIC = 'risks'
+
+const createRiskActions = ({
+  awaitHost,
+  updateState,
+}: Parameters<typeof createPolicyActions>[0]): Pick<
+  ProjectsApi,
+  'risks' | 'markRisksReported'
+> => ({
+  risks: async () => {
+    const { host, view } = await awaitHost(true)
+    const hosts = [...view.liveness.values()].filter((each) => each !== 'left').length
+    const reported = getRecord(host.table, reportedCodec, TOPIC)?.digest ?? ''
+    if (hosts < 2) return { hosts, risks: [], reported }
+    const { findRisks } = await import('../policies/risks/find-risks.ts')
+    const { findImpacts } = await import('../policies/risks/find-impacts.ts')
+    const risks = findRisks(view, host.table.now())
+    return { hosts, risks, impacts: findImpacts(view, risks), reported }
+  },
+  markRisksReported: (digest) =>
+    updateState((table) => updateRecord(table, reportedCodec, TOPIC, { digest })),
+})

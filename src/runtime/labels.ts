@@ -1,3 +1,5 @@
+import type { ContainerSummary } from '../drivers/docker/container-types.ts'
+
 /** The labels by which Serfnode recognizes its image, containers and marker volumes. */
 export const LABEL = {
   /** The version of the node image. Everything that is built or run from the image inherits it. */
@@ -88,6 +90,9 @@ export const LABEL = {
   usedAt: 'io.serfnode.used-at',
 } as const
 
+/** The label that Docker Swarm puts on the container of a task. */
+export const SWARM_TASK_LABEL = 'com.docker.swarm.task.id'
+
 /** The name is deterministic, so that a repeated create cannot produce a second container. */
 export const childContainerName = (child: string, nodeContainer: string): string =>
   `${child}_app_${nodeContainer}`
@@ -120,3 +125,25 @@ export const joinedContainers = (labels: Readonly<Record<string, string>> = {}):
   labels[LABEL.joins]?.split(',').filter(Boolean) ?? []
 
 const parseVolumeList = (text = ''): string[] => text.split(',').filter(isAnonymousVolume)
+
+/** Swarm never restarts such a container: it replaces it with a new task. */
+export const isSwarmTask = (labels: Readonly<Record<string, string>>): boolean =>
+  labels[SWARM_TASK_LABEL] !== undefined
+
+const SWARM_TASK_NAME_LABEL = 'com.docker.swarm.task.name'
+
+/**
+ * The slot of a Swarm task, which its successor shares: `web.3`, or the service and host for a
+ * global service. Undefined for a container that is not a Swarm task.
+ */
+export const swarmTaskSlot = (labels: Readonly<Record<string, string>>): string | undefined => {
+  const { [SWARM_TASK_LABEL]: id, [SWARM_TASK_NAME_LABEL]: name } = labels
+  return id && name?.endsWith(`.${id}`) ? name.slice(0, -id.length - 1) : undefined
+}
+
+/** Swarm keeps the containers of some finished tasks for their logs. */
+export const isFinishedSwarmTask = ({
+  Labels,
+  State,
+}: Pick<ContainerSummary, 'Labels' | 'State'>): boolean =>
+  isSwarmTask(Labels) && (State === 'exited' || State === 'dead')

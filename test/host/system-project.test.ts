@@ -5,7 +5,7 @@ import {
   type SystemProjectStatus,
 } from '../../src/host/ingress/advance-system-project.ts'
 import { listHiddenRanges } from '../../src/host/ingress/plan-proxy.ts'
-import { toProxyService } from '../../src/host/ingress/proxy-spec.ts'
+import { toProxyService } from '../../src/host/ingress/system-services.ts'
 import { contains } from '../../src/lib/ip.ts'
 import { findRisks } from '../../src/policies/risks/find-risks.ts'
 import { updateHostSpec } from '../../src/scheduler/host-spec.ts'

@@ -3,8 +3,8 @@ import { describe, test } from 'node:test'
 import { resumeRole } from '../../src/agent/node/saved-role.ts'
 import { findNewerLeader } from '../../src/cluster/catalog/leader.ts'
 import type { Member } from '../../src/cluster/catalog/member.ts'
+import { recoverHostId } from '../../src/host/identity/open-identity.ts'
 import { isOnOwnEngine } from '../../src/host/identity/own-engine.ts'
-import { recoverHostId } from '../../src/host/identity/recover-id.ts'
 import {
   JOIN_TIMEOUT_MS,
   judgeArrival,

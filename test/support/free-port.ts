@@ -1,4 +1,4 @@
-import { type FreePortOptions, holdPort } from '../../src/network/advertise/free-port.ts'
+import { type FreePortOptions, holdPort } from '../../src/network/advertise/listen-ports.ts'
 
 /** Below the range that the kernel uses for outgoing connections. */
 export const randomPort = (): number => 15_000 + Math.floor(Math.random() * 16_000)

@@ -4,8 +4,7 @@ import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { backoffMs, pause } from '../../lib/time.ts'
 import { createNodeAddressCache } from '../../network/advertise/container-addresses.ts'
-import { LABEL } from '../../runtime/labels.ts'
-import { isSwarmTask } from '../../runtime/swarm-task.ts'
+import { isSwarmTask, LABEL } from '../../runtime/labels.ts'
 
 /** A stream that lasted this long counts as healthy and resets the backoff. */
 const HEALTHY_STREAM_MS = 5_000

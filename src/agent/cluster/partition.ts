@@ -11,11 +11,15 @@ import type { Probe } from '../../cluster/rpc/probe.ts'
 import { createProber } from '../../cluster/rpc/prober.ts'
 import type { SerfLogLine } from '../../drivers/serf/log-line.ts'
 import type { EventRecord, PartitionEvent } from '../../events/bus/types.ts'
+import { hasContent } from '../../events/files/has-content.ts'
+import { describeError } from '../../lib/errors.ts'
 import { createFeed } from '../../lib/feed.ts'
+import { createFileChangeGuard } from '../../lib/file-change-guard.ts'
+import { replaceFile } from '../../lib/files.ts'
 import type { Logger } from '../../lib/log.ts'
 import { canConnectTcp, joinHostPort } from '../../lib/net.ts'
 import { monotonicNow } from '../../lib/time.ts'
-import { createPartitionFile } from './partition-file.ts'
+import { SHARED_DIR } from '../node/paths.ts'
 
 export type NodePartitionOptions = {
   /** The member name of this node. */
@@ -44,6 +48,8 @@ export type NodePartitionOptions = {
 /** Since Serf last suspected a member, or reported a change of one. */
 const CALM_AFTER_MS = 20_000
 const GOSSIP_PROBE_TIMEOUT_MS = 1_000
+
+const PARTITION_FILE = `${SHARED_DIR}/partition.json`
 
 /** Wires partition detection to the catalog, the status, partition.json and the event bus. */
 export const createNodePartition = (options: NodePartitionOptions) => {
@@ -109,3 +115,26 @@ export const createNodePartition = (options: NodePartitionOptions) => {
 }
 
 export type NodePartition = ReturnType<typeof createNodePartition>
+
+/** Writes partition.json for the children if its content differs. Logs failures and never throws. */
+const createPartitionFile = ({ log, path = PARTITION_FILE }: { log: Logger; path?: string }) => {
+  const changeGuard = createFileChangeGuard([path])
+  let last: Partition | undefined
+  const write = async (partition: Partition): Promise<void> => {
+    const isNew = partition !== last
+    last = partition
+    const ensureContent = async (): Promise<boolean> => {
+      const text = Buffer.from(`${JSON.stringify(partition, null, 2)}\n`)
+      const isCurrent = await hasContent(path, text)
+      if (!isCurrent) await replaceFile(path, text)
+      return isCurrent
+    }
+    await changeGuard.runIfChanged(ensureContent, { isNew }).catch((error: unknown) => {
+      log.debug(
+        { path, error: describeError(error) },
+        'could not write partition.json, trying again',
+      )
+    })
+  }
+  return { write, watchFile: changeGuard.watch }
+}

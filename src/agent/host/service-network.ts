@@ -1,9 +1,11 @@
 import { existsSync } from 'node:fs'
 import { mkdir, writeFile } from 'node:fs/promises'
+import { salvageRecords } from '../../cluster/store/entry.ts'
 import { describeError } from '../../lib/errors.ts'
 import { writeAtomic } from '../../lib/files.ts'
 import { contains, isAddress } from '../../lib/ip.ts'
 import { canConnectTcp, joinHostPort } from '../../lib/net.ts'
+import { readJson } from '../../lib/state-file.ts'
 import { backoffMs, pause, pollUntil } from '../../lib/time.ts'
 import {
   claimServiceSubnet,
@@ -13,17 +15,23 @@ import {
 import { LINK_RANGE } from '../../network/router/router-config.ts'
 import { pendingRoutes } from '../../network/topology/proxy-routes.ts'
 import { replaceOutdatedSubnet } from '../../runtime/migrations/subnet/outdated-subnet.ts'
-import { ensureHostNetwork, joinHostNetwork } from '../../runtime/replicas/host-network.ts'
+import {
+  ensureHostNetwork,
+  joinHostNetwork,
+  type SavedHost,
+} from '../../runtime/replicas/host-network.ts'
 import { openHostStore } from '../../runtime/replicas/host-store.ts'
 import type { HostSubnet } from '../../runtime/replicas/service-addresses.ts'
+import { clusterNetworks } from '../../scheduler/addresses/cluster-networks.ts'
+import { createStateDecoder } from '../../scheduler/records/state-reader.ts'
+import { keepUsableEntries } from '../../scheduler/records/usable-entries.ts'
 import type { Settings } from '../../spec/types.ts'
 import { toHelperEngine } from '../network/advertise-context.ts'
 import type { NodeProxy } from '../network/proxy.ts'
 import type { BootRecord } from '../node/boot.ts'
 import type { LocalEngine } from '../node/local-node.ts'
-import { DNS_DIR, PROXY_DIR, SERVICES_FILE } from '../node/paths.ts'
+import { CLUSTER_STATE_FILE, DNS_DIR, PROXY_DIR, SERVICES_FILE } from '../node/paths.ts'
 import { startService } from '../node/s6.ts'
-import { readSavedHost } from './network/saved-host.ts'
 
 type ServiceNetworkOptions = {
   settings: Pick<Settings, 'names_port'>
@@ -132,4 +140,21 @@ export const createServiceNetwork = (options: ServiceNetworkOptions) => {
       return undefined
     },
   }
+}
+
+/**
+ * Undefined if the records are missing or damaged. It repairs nothing, because the node that this
+ * one replaces may still write them.
+ */
+const readSavedHost = async (): Promise<SavedHost | undefined> => {
+  const read = await readJson(CLUSTER_STATE_FILE)
+  if (!read || 'problem' in read) return undefined
+  const table = salvageRecords(keepUsableEntries)(read.json)
+  if (table !== read.json || typeof table?.by !== 'string') return undefined
+  const { hosts, services, projects } = createStateDecoder()(table.records)
+  const ranges = [
+    ...[...clusterNetworks(services).values()].map(({ layout }) => layout.subnet),
+    ...[...hosts.values()].flatMap(({ network }) => network?.routes ?? []),
+  ]
+  return { id: table.by, projects: projects.size, ranges }
 }

@@ -7,7 +7,7 @@ import {
   type ChildSupervisor,
   superviseChildren,
 } from '../../runtime/children/supervise-children.ts'
-import { isSwarmTask } from '../../runtime/swarm-task.ts'
+import { isSwarmTask } from '../../runtime/labels.ts'
 import type { ChildDependencies } from '../catalog/child-dependencies.ts'
 import type { NodeTemplates } from '../events/templates.ts'
 import { NO_SOCKET } from '../node/local-node.ts'

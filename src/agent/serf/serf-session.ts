@@ -10,9 +10,9 @@ import {
 import { parseLogLines, type SerfLogLine } from '../../drivers/serf/log-line.ts'
 import { createSerialQueue } from '../../lib/async.ts'
 import { SerfnodeError } from '../../lib/errors.ts'
+import { pollUntil } from '../../lib/time.ts'
 import { keepConnected, type ReconnectOptions } from './reconnect.ts'
 import { createReplayGuard } from './replay-guard.ts'
-import { hasOtherMembers, waitForRejoin } from './wait-for-rejoin.ts'
 
 /** Generous, because Serf can be slow on a busy machine and a reconnect loses events. */
 const RPC_TIMEOUT_MS = 5_000
@@ -26,6 +26,10 @@ const NEW_MS = 60_000
 const IDS_PER_CONNECTION = 2 ** 32
 
 class SerfDown extends SerfnodeError<'serf-down' | 'port-taken' | 'asker-gone'> {}
+
+/** How long a restarted Serf may take to rejoin before its short member list is believed. */
+const REJOIN_TIMEOUT_MS = 5_000
+const RETRY_MS = 100
 
 const notRunningError = () =>
   new SerfDown('serf-down', 'serf is not running at the moment', { retryable: true })
@@ -246,3 +250,20 @@ export type SerfSession = ReturnType<typeof createSerfSession>
 
 const describeTakenPort = (port: number): string =>
   `port ${port} on loopback is used by another program, probably in a child, so serf cannot use it: free the port, or set another RPC_PORT`
+
+const hasOtherMembers = (members: readonly SerfMember[]): boolean =>
+  members.filter(({ status }) => status === 'alive').length > 1
+
+/** Waits until a restarted Serf knows other members again, so that names do not briefly disappear. */
+const waitForRejoin = async (
+  serf: Pick<SerfConnection, 'members'>,
+  options: { othersAlive(): number; joinNow(): void; signal: AbortSignal },
+): Promise<void> => {
+  const { othersAlive, joinNow, signal } = options
+  if (othersAlive() === 0) return
+  const hasRejoined = async (): Promise<boolean> => {
+    joinNow()
+    return hasOtherMembers(await serf.members())
+  }
+  await pollUntil(hasRejoined, { timeoutMs: REJOIN_TIMEOUT_MS, intervalMs: RETRY_MS, signal })
+}

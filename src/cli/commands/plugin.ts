@@ -1,11 +1,11 @@
 import { CommandError } from '../../lib/command-error.ts'
 import { isInImage } from '../../operations/installed-files.ts'
 import {
+  findPluginFolders,
   installPlugin,
   type PluginName,
   uninstallPlugin,
 } from '../../operations/plugin/plugin-files.ts'
-import { findPluginFolders } from '../../operations/plugin/plugin-folders.ts'
 import { defineCommand, option } from '../command.ts'
 
 type PluginOptions = { compose?: boolean; system?: boolean }

@@ -1,9 +1,10 @@
+import type { RefusalReason } from '../../drivers/serf/refusal-reason.ts'
+import { describeError, SerfnodeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { canConnectTcp } from '../../lib/net.ts'
+import { formatStep } from '../../lib/steps.ts'
 import { monotonicNow, pause } from '../../lib/time.ts'
-import { describeJoinFailure } from './join-problem.ts'
 import { gossipAddress, type JoinCandidate, type LostMember, planJoins } from './join-targets.ts'
-import { createPeerProblemLog } from './problem-log.ts'
 import type { ResolvedSeeds } from './seeds.ts'
 
 export type StayJoinedOptions = {
@@ -51,6 +52,28 @@ const MAX_JOINS_AFTER_PARTITION = 3
 const REJOIN_DELAY_MS = 400
 /** If this many joins in a row bring no member, the address is another one of this node. */
 const SELF_JOIN_THRESHOLD = 4
+
+type PeerProblemLogOptions = {
+  log: Logger
+  /** Called with undefined when the problem with a peer is resolved. */
+  onProblem(peer: string, problem: string | undefined): void
+}
+
+const TOKEN_HINT = formatStep({
+  text: 'use the token of its cluster, printed on any node there with',
+  command: 'serfnode token',
+  is_local: true,
+})
+const GOSSIP_PORT_HINT = 'the gossip port is 7946 unless it was changed'
+
+const PROBLEMS: Readonly<Record<RefusalReason, string>> = {
+  'other-key': `belongs to another cluster than this node, or has a newer gossip key: ${TOKEN_HINT}`,
+  'unwanted-key': `belongs to an encrypted cluster, but this node has no secret (SERFNODE_INSECURE=1): ${TOKEN_HINT}`,
+  // Serf reports this for other programs too, because it reads only the first byte of the answer.
+  'no-key': `is not encrypted (SERFNODE_INSECURE=1), or is not a Serf port (${GOSSIP_PORT_HINT}); this node uses encryption and does not join it`,
+  // Omits Serf's message: it contains the source port, so every attempt would look like a new problem.
+  unreadable: `accepts connections but does not answer like Serf; ${GOSSIP_PORT_HINT}`,
+}
 
 /**
  * Keeps this node joined until the signal aborts. Joins every few seconds while a seed or member is
@@ -179,3 +202,34 @@ const joinAddress = async (
 }
 
 const canConnect = (address: string): Promise<boolean> => canConnectTcp(address, CONNECT_TIMEOUT_MS)
+
+/** Logs a peer's problem when it appears or changes, and once when it is resolved. */
+const createPeerProblemLog = ({ log, onProblem }: PeerProblemLogOptions) => {
+  const problems = new Map<string, string>()
+  const report = (peer: string, problem: string | undefined): void => {
+    if (problems.get(peer) === problem) return
+    onProblem(peer, problem)
+    if (problem === undefined) {
+      problems.delete(peer)
+      log.info({ peer }, 'the problem with this peer is resolved')
+      return
+    }
+    problems.set(peer, problem)
+    log.warn({ peer }, problem)
+  }
+  return {
+    report,
+    /** Resolves the problems of all peers for which `keep` returns false. */
+    retain: (keep: (peer: string) => boolean): void => {
+      for (const peer of problems.keys()) if (!keep(peer)) report(peer, undefined)
+    },
+  }
+}
+
+/** Explains why a join failed. Falls back to Serf's message if the reason is unknown. */
+export const describeJoinFailure = (address: string, error: unknown): string => {
+  const reason = error instanceof SerfnodeError ? error.facts['reason'] : undefined
+  return reason === undefined
+    ? `join ${address}: ${describeError(error)}`
+    : `${address} ${PROBLEMS[reason as RefusalReason]}`
+}

@@ -5,13 +5,13 @@
 import { createSerialQueue, createWaker } from '../../lib/async.ts'
 import { describeError } from '../../lib/errors.ts'
 import { pause } from '../../lib/time.ts'
+import { FIELD_VALIDATORS } from '../catalog/fields.ts'
 import { ClusterError } from '../cluster-error.ts'
 import type { PeerAddress } from '../rpc/peer-client.ts'
 import { type KeyEpochs, MAX_KEY_EPOCH, MAX_KEYRING_SIZE, toKeyEpochs } from '../secret/secret.ts'
 import { convergeKeys } from './converge-keys.ts'
-import { isOldest } from './is-oldest.ts'
 import { createKeyCommands, type KeySerf } from './key-commands.ts'
-import { advertisedKeyEpoch, nearbyKeyEpochs } from './keyring.ts'
+import { advertisedKeyEpoch, type KeyMember, nearbyKeyEpochs } from './keyring.ts'
 import { createKeyringTracker, type KeyringTrackerOptions } from './keyring-tracker.ts'
 
 /** A missing member and its peer address. Plain Serf agents have none. */
@@ -232,4 +232,24 @@ const describeRetainedKeys = ({ epoch, epochs, kept_for }: KeyringStatus): strin
   const subject =
     older.length === 1 ? `key of epoch ${older[0]} is` : `keys of ${older.length} epochs are`
   return `the older gossip ${subject} kept until these members are back or have left: ${names}${more}`
+}
+
+/**
+ * Whether this node has run longer than every other node that it reaches. Only nodes that answer on
+ * the peer channel count: any holder of the gossip key can advertise a false start time, and a node
+ * whose agent hangs cannot finish a rotation.
+ */
+export const isOldest = (
+  self: string,
+  members: readonly KeyMember[],
+  isReachable: (id: string) => boolean,
+): boolean => {
+  const [oldest] = members
+    .flatMap(({ id, tags }) => {
+      const started = tags['timestamp'] ?? ''
+      const isEligible = FIELD_VALIDATORS.timestamp(started) && (id === self || isReachable(id))
+      return isEligible ? [{ id, started: Number(started) }] : []
+    })
+    .sort((a, b) => a.started - b.started || (a.id < b.id ? -1 : 1))
+  return oldest?.id === self
 }

@@ -1,9 +1,8 @@
 import { randomBytes } from 'node:crypto'
 import { createSerialQueue } from '../../lib/async.ts'
 import { readStateFile, STATE_FORMAT, writeStateFile } from '../../lib/state-file.ts'
-import type { TableEntry } from './entry.ts'
+import { type EntryFilter, type StoredTable, salvageRecords, type TableEntry } from './entry.ts'
 import { isTombstone, KEEP_VALUES, type Retention } from './retention.ts'
-import { type EntryFilter, type StoredTable, salvageRecords } from './stored-table.ts'
 import { createTable, type Table } from './table.ts'
 import { openTombstoneArchive, SEGMENT_SIZE } from './tombstone-archive.ts'
 

@@ -5,8 +5,7 @@ import { readdir } from 'node:fs/promises'
 import { basename, dirname } from 'node:path'
 import { removePath } from '../../lib/files.ts'
 import { readStateFile, STATE_FORMAT, writeStateFile } from '../../lib/state-file.ts'
-import type { TableEntry } from './entry.ts'
-import { salvageRecords } from './stored-table.ts'
+import { salvageRecords, type TableEntry } from './entry.ts'
 
 export const SEGMENT_SIZE = 500
 

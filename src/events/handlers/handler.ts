@@ -6,7 +6,6 @@ import { HandlerError } from './errors.ts'
 import { type EventSelector, findMatchingKey } from './event-keys.ts'
 import { createThrottledWarning } from './logging.ts'
 import { createJobQueue } from './queue.ts'
-import { createRunTimes } from './run-times.ts'
 import type { HandlerJob, HandlerReport, HandlerRunner, HandlerSpec } from './types.ts'
 
 type HandlerOptions = {
@@ -207,3 +206,23 @@ const toReportState = ({ down, isBroken, running }: RunnerCondition): HandlerRep
 }
 
 const eventName = (event: NodeEvent): string => ('name' in event ? event.name : event.type)
+
+/** A ring buffer of the latest run durations, for quantiles. */
+export const createRunTimes = (size = 256) => {
+  const ring = new Float64Array(size)
+  let count = 0
+  return {
+    add: (ms: number): void => {
+      ring[count++ % size] = ms
+    },
+    /**
+     * The nearest-rank quantile in milliseconds, to two decimals; undefined before the first run.
+     */
+    quantile: (q: number): number | undefined => {
+      const length = Math.min(count, size)
+      if (length === 0) return undefined
+      const sorted = ring.slice(0, length).sort()
+      return Math.round(sorted[Math.max(0, Math.ceil(q * length) - 1)]! * 100) / 100
+    },
+  }
+}

@@ -9,9 +9,9 @@ import { deadlineSignal } from '../../lib/time.ts'
 import type { HostStore } from '../../runtime/replicas/host-store.ts'
 import { hostCodec } from '../../scheduler/records/kinds.ts'
 import { createStateDecoder } from '../../scheduler/records/state-reader.ts'
+import type { HostRecord } from '../../scheduler/state.ts'
 import type { ProblemReporter } from '../environment.ts'
 import { awaitMembership, type MembershipSources } from './membership.ts'
-import { recoverHostId } from './recover-id.ts'
 import { judgeArrival, rankTags } from './standing.ts'
 
 /** The cluster as a host sees it, and how the host shows there who it is. */
@@ -50,6 +50,15 @@ const REFILL_TIMEOUT_MS = 20_000
 
 const CHECKING_MESSAGE =
   'this machine has changed, so it starts no replica until it has seen that it is not a clone'
+
+type IdEvidence = {
+  hosts: ReadonlyMap<string, Pick<HostRecord, 'name' | 'machine'>>
+  machine: Machine
+  /** The id that a new host would get on this engine. Most hosts still have it. */
+  engineId: string
+  /** The ids of the hosts that are members on other machines now. */
+  taken: ReadonlySet<string>
+}
 
 const decodeHosts = (entries: readonly TableEntry[]) => createStateDecoder()(entries).hosts
 
@@ -144,4 +153,14 @@ const refill = (options: IdentityOptions, self: string): Promise<TableEntry[] | 
   cluster.setTags({ [STATE_TABLE]: self })
   const until = deadlineSignal(REFILL_TIMEOUT_MS, signal)
   return awaitMembership(cluster, () => cluster.fetchRecords(STATE_TABLE, until), until)
+}
+
+/** Finds a host that has lost its id among the records. A match by name counts only if it is unique. */
+export const recoverHostId = ({ hosts, machine, engineId, taken }: IdEvidence): string => {
+  const free = [...hosts].filter(([id]) => !taken.has(id))
+  if (free.some(([id]) => id === engineId)) return engineId
+  const [match, another] = free.filter(
+    ([, host]) => host.name === machine.name && !hasChanged(host.machine, machine),
+  )
+  return match && !another ? match[0] : engineId
 }

@@ -13,7 +13,8 @@ import {
   createRouterPlanner,
   isRouted,
 } from '../../network/topology/plan-router.ts'
-import type { TopologyPeer, TunnelIdentity } from '../../network/topology/topology.ts'
+import { selectBackends } from '../../network/topology/select-endpoints.ts'
+import type { Topology, TopologyPeer, TunnelIdentity } from '../../network/topology/topology.ts'
 import type { createAbsentPeerWatch } from '../../network/tunnel/absent-peers.ts'
 import type { createLostPeerWatch } from '../../network/tunnel/lost-peers.ts'
 import type { createSilentPeerWatch } from '../../network/tunnel/silent-peers.ts'
@@ -21,7 +22,7 @@ import type { Routing } from '../../runtime/networks/replica-networks.ts'
 import type { HostAssignments } from '../../runtime/replicas/assignments.ts'
 import type { ObservedReplicas } from '../../runtime/replicas/observed-replicas.ts'
 import type { HostSubnet } from '../../runtime/replicas/service-addresses.ts'
-import { findAwaitedRouters } from '../../scheduler/addresses/drains.ts'
+import { findAwaitedRouters, listDrains } from '../../scheduler/addresses/drains.ts'
 import { findAddressProblems } from '../../scheduler/addresses/problems.ts'
 import type { HostNetworkFacts } from '../../scheduler/addresses/records.ts'
 import {
@@ -37,11 +38,9 @@ import { findAbsentPeers } from '../../scheduler/fencing.ts'
 import { type ClusterView, lacksRecords } from '../../scheduler/view.ts'
 import type { IngressSettings } from '../../spec/ingress/settings.ts'
 import { INGRESS_NETWORK, PROXY_SERVICE } from '../../spec/ingress/system-project.ts'
-import { listDroppedDrains } from './dropped-drains.ts'
 import { listClusterAddresses, toHairpinTopology } from './hairpin-topology.ts'
 import type { HostNames } from './host-names.ts'
-import type { PortSupervisor } from './host-ports.ts'
-import { createHostPorts } from './host-ports.ts'
+import { createHostPorts, type PortSupervisor } from './host-ports.ts'
 
 export type HostNetworkOptions = {
   net: Pick<HostSubnet, 'problem'>
@@ -254,3 +253,14 @@ const withoutVerdicts = (facts: Partial<HostNetworkFacts> = {}): Partial<HostNet
 }
 
 export type HostNetwork = ReturnType<typeof createHostNetwork>
+
+/** The ids of the drains whose containers get no new connections in this topology. */
+export const listDroppedDrains = ({ state }: ClusterView, { services }: Topology): string[] => {
+  // The topology lacks the networks that cannot exist on this host, but their drains wait for it too.
+  const all = [...state.hosts.values()].flatMap(({ network }) => listDrains(network?.endpoints))
+  if (all.length === 0) return []
+  const serving = services.flatMap(({ endpoints }) =>
+    listDrains(selectBackends(endpoints.filter(({ oneOff }) => !oneOff))),
+  )
+  return all.filter((id) => !serving.includes(id)).sort()
+}

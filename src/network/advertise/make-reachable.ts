@@ -3,6 +3,8 @@
  * needed, and returns what the node then advertises.
  */
 
+import { type HelperContext, runNodeHelper } from '../../drivers/docker/helpers/node-helper.ts'
+import { embedScript } from '../../lib/embed-script.ts'
 import { describeError, isRetryable } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { pause } from '../../lib/time.ts'
@@ -12,7 +14,6 @@ import type { LocalNetworkFacts } from './collect-facts.ts'
 import { decideReachability, type ReachabilityDecision } from './decide-reachability.ts'
 import { ensureRelay, type RelayDocker } from './relay/relay.ts'
 import type { RelaySpec } from './relay/relay-container.ts'
-import { changeSourcePort } from './source-port.ts'
 
 /** The node's engine, and the labels for each kind of auxiliary container that the node starts. */
 export type AdvertiseEngine = {
@@ -37,6 +38,11 @@ export type MakeReachableOptions = {
 }
 
 const ENGINE_ONLY = 'other hosts cannot reach this node'
+
+/** A range that neither Docker's random ports nor the nodes' published ports use. */
+const SOURCE_PORTS = '32768-49151'
+
+const SCRIPT = embedScript('./source-port.sh', import.meta.url)
 
 /** Decides how this node is reached, and sets that up. Rejects if it is not possible right now. */
 export const makeReachable = async (options: MakeReachableOptions): Promise<AdvertiseResult> => {
@@ -144,4 +150,22 @@ export const retryBriefly = async <T>(call: () => Promise<T>, signal: AbortSigna
       await pause(500 * attempt, signal)
     }
   }
+}
+
+/**
+ * Makes outgoing gossip use a source port other than the published one. Otherwise the host's
+ * connection tracking treats incoming packets as replies, and sends them to this node's address from
+ * before a restart, or to another node on the host. The rule lives in the node's network namespace.
+ */
+const changeSourcePort = async (helper: HelperContext, port: number): Promise<void> => {
+  const line = await runNodeHelper(helper, 'source-port', {
+    Entrypoint: ['/bin/sh', '-c', SCRIPT, 'sh'],
+    Cmd: [String(port), SOURCE_PORTS],
+    HostConfig: { NetworkMode: `container:${helper.node.id}`, CapAdd: ['NET_ADMIN', 'NET_RAW'] },
+  })
+  if (line === 'ready') return
+  const reason = line ?? 'the helper container printed nothing'
+  throw new NetworkError('relay', `change the source port of gossip: ${reason}`, {
+    retryable: line === undefined,
+  })
 }

@@ -7,9 +7,8 @@
 // one is silent too, it goes to the forwarder.
 
 import { type IpFamily, ipFamily, normalizeIp } from '../../lib/ip.ts'
-import { block } from './nft-syntax.ts'
+import { block, toRouterMap, toSet } from './nft-syntax.ts'
 import type { PortRoute, PortTable } from './port-route.ts'
-import { renderHairpins } from './render-hairpins.ts'
 import { renderOutsiders } from './render-outsiders.ts'
 
 const FAMILIES = [4, 6] as const
@@ -158,4 +157,37 @@ const hideFailures = (): string[] => {
       ...FAMILIES.map((family) => dropIf(`${ICMP[family]} type destination-unreachable`, family)),
     ]),
   ]
+}
+
+// The host's part of ../topology/hairpins.ts.
+
+/** The rules by chain. `guard` keeps everybody from calling the router's ports directly, as any kind of caller. */
+const renderHairpins = (routes: readonly PortRoute[]) => {
+  const { ports: published = [], hairpins } = routes.find((route) => route.hairpins) ?? {}
+  if (!hairpins) return undefined
+  const { networks, rules } = hairpins
+  const routers = toRouterMap(networks)
+  const toRouter = [
+    `ip daddr ${toSet(networks.map(({ router }) => normalizeIp(router)))}`,
+    `tcp dport ${toSet(rules.flatMap(({ ports }) => ports.map(({ via }) => via)))}`,
+  ].join(' ')
+  return {
+    dnat: rules.flatMap(({ clients, called, ports }) =>
+      ports.flatMap(({ target, via }) =>
+        published
+          .filter((port) => port.target === target)
+          .map((port) =>
+            [
+              `tcp dport ${port.published}`,
+              ...(clients ? [`ip saddr ${toSet(clients.map(normalizeIp))}`] : []),
+              ...(called ? [`ip daddr ${normalizeIp(called)}`] : []),
+              `fib daddr type local dnat ip to ip saddr map ${routers} : ${via}`,
+            ].join(' '),
+          ),
+      ),
+    ),
+    // Otherwise the router would answer the container directly.
+    masquerade: `${toRouter} ct status dnat masquerade`,
+    guard: `${toRouter} tcp flags & (syn | ack) == syn drop`,
+  }
 }

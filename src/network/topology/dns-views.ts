@@ -1,7 +1,13 @@
 // What DNS answers to each container on this host.
 
+import {
+  addressLabel,
+  CONSUL_ZONE,
+  consulDnsNames,
+  consulServiceName,
+  DATACENTER,
+} from '../../cluster/catalog/consul/names.ts'
 import type { DnsRecord, DnsView } from '../router/router-config.ts'
-import { findConsulLocations } from './consul-records.ts'
 import {
   type NameEntry,
   type NameTable,
@@ -17,6 +23,7 @@ import {
   serviceNamesOn,
 } from './network-names.ts'
 import type { RouterContext } from './router-context.ts'
+import { selectBackends } from './select-endpoints.ts'
 import {
   answersForService,
   byPrecedence,
@@ -165,3 +172,28 @@ const findOwnNames = (
 
 const toRecords = (names: NameTable): DnsRecord[] =>
   [...names].map(([name, addresses]) => ({ name, addresses }))
+
+// The SRV records of `NAME.service.consul` in replicas.
+
+/** For the services on a network of the client. */
+const findConsulLocations = (
+  client: DnsClient,
+  services: readonly TopologyService[],
+): NonNullable<DnsView['locations']> =>
+  services.flatMap((service) => {
+    const shared = client.networks.find(({ name }) => findAttachment(service, name))
+    const { firstPort: port } = service
+    if (!shared || port === undefined) return []
+    const name = consulServiceName(service)
+    const names = [name, `_${name}._tcp`].flatMap(consulDnsNames)
+    return selectBackends(service.endpoints.filter(answersForService)).flatMap(({ addresses }) => {
+      const address = addresses[shared.name]?.ipv4
+      if (address === undefined) return []
+      return {
+        names,
+        port,
+        target: `${addressLabel(address)}.${DATACENTER}.${CONSUL_ZONE}`,
+        address,
+      }
+    })
+  })

@@ -1,7 +1,6 @@
 import type { BuildProgress, Docker, ImageBuildOptions } from '../../drivers/docker/client.ts'
 import { addText, packWith } from '../tar-entries.ts'
-import { buildImage } from './build-image.ts'
-import { explainFailedStep } from './explain-failed-step.ts'
+import { buildImage, explainFailedStep } from './build-image.ts'
 
 /** Builds a Dockerfile that needs no other file. Its output is shown only if it fails. */
 export const buildFromText = async (

@@ -1,8 +1,7 @@
 import { joinWords } from '../../views/diagnosis/problem.ts'
 import type { PathReport, PortResult } from '../../views/schema/host-probe.ts'
 import { failed, isFailed, ok, unchecked, type Verdict, warning } from './finding.ts'
-import { judgeEngine, judgeNat } from './judge-engine.ts'
-import { judgeAddress } from './judge-host.ts'
+import { judgeAddress, judgeEngine, judgeNat } from './judge-host.ts'
 import { findOverload, findPath, type Observation, toFix } from './observation.ts'
 
 /** The cluster works without the others, if worse. */

@@ -1,12 +1,14 @@
+import { readFile } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { type EngineFeatures, readEngineFeatures } from '../../drivers/docker/engine-features.ts'
+import { CommandError } from '../../lib/command-error.ts'
 import { stableHash } from '../../lib/hash.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { recordWork } from '../../lib/terminal/resource-change.ts'
 import { warn, warnInLines } from '../../lib/terminal/screen.ts'
-import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
-import type { ComposeBuild, StringMap } from '../../spec/compose/model.ts'
+import { type LoadedProject, variablesFor } from '../../spec/compose/load/open-project.ts'
+import type { ComposeBuild, ComposeFileReference, StringMap } from '../../spec/compose/model.ts'
 import { buildImage } from '../base-image/build-image.ts'
 import { explainBuildFailure } from '../build/build-failure.ts'
 import { createBuildOutput } from '../build/build-output.ts'
@@ -14,7 +16,6 @@ import { findBaseImages } from '../build/dockerfile.ts'
 import type { OperationContext } from '../context.ts'
 import { applyBuildFlags, type BuildFlags } from './build-flags.ts'
 import { type BuildPlan, planBuild } from './build-plan.ts'
-import { readBuildSecrets } from './build-secrets.ts'
 import { type BuildSource, readBuildSource } from './build-source.ts'
 import { readProxies } from './client-config.ts'
 import { pullImage } from './pull-image.ts'
@@ -39,6 +40,9 @@ type SharedInputs = {
 }
 
 const SSH_CONTEXT = /^(?:ssh:\/\/|[\w.-]+@[\w.-]+:)/
+
+/** BuildKit's limit. */
+const MAX_SECRET_BYTES = 500 * 1024
 
 const prepareBuild = async (
   project: LoadedProject,
@@ -168,4 +172,48 @@ export const buildServices = async (
     await recordWork(context.err, change, () => runBuild(prepared, quiet, deps))
   }
   return services
+}
+
+const readSecret = async (
+  project: LoadedProject,
+  name: string,
+  { label, warn }: { label: string; warn(text: string): void },
+): Promise<Buffer> => {
+  const { file, environment } = project.secrets?.[name] ?? {}
+  if (environment !== undefined) {
+    const value = variablesFor(project, `secrets.${name}`)[environment]
+    if (value === undefined)
+      warn(`${label}: the variable ${environment} is not set, so the secret is empty`)
+    return Buffer.from(value ?? '')
+  }
+  if (file === undefined) {
+    throw new CommandError('configuration', `${label}: a build cannot read this secret`, {
+      hint: `give the top-level secrets.${name} a file or an environment`,
+    })
+  }
+  return readFile(file).catch((error: NodeJS.ErrnoException) => {
+    throw new CommandError('usage', `${label}: read ${file}: ${error.code}`)
+  })
+}
+
+/** The content of `build.secrets`, by the id that `RUN --mount=type=secret` uses. */
+const readBuildSecrets = async (
+  project: LoadedProject,
+  references: readonly ComposeFileReference[],
+  { service, warn }: { service: string; warn(text: string): void },
+): Promise<Map<string, Buffer>> => {
+  const secrets = new Map<string, Buffer>()
+  for (const { source, target = source, uid, gid, mode } of references) {
+    const label = `${service}: build.secrets.${source}`
+    if (uid ?? gid ?? mode)
+      warn(`${label}: uid, gid and mode have no effect; set them in RUN --mount=type=secret`)
+    const content = await readSecret(project, source, { label, warn })
+    if (content.length > MAX_SECRET_BYTES) {
+      throw new CommandError('usage', `${label}: it is larger than 500 KiB`, {
+        hint: 'put it into an additional context, and use RUN --mount=from=NAME',
+      })
+    }
+    secrets.set(target, content)
+  }
+  return secrets
 }

@@ -3,10 +3,10 @@ import { parseMember } from '../../cluster/catalog/member.ts'
 import { countMorePorts } from '../../cluster/catalog/more-ports.ts'
 import type { Ports } from '../../cluster/catalog/node-info.ts'
 import { decodePorts } from '../../cluster/catalog/ports.ts'
+import { type AgentContext, createAgentClient } from '../../connect/api/agent-client.ts'
 import type { ConnectContext } from '../../connect/context.ts'
 import { openSerf } from '../../connect/open-serf.ts'
 import type { SerfMember } from '../../drivers/serf/client.ts'
-import { fetchChannelStates } from './channel-states.ts'
 
 /** A member as `members --json` prints it: the names of NodeInfo, and Serf's status. */
 export type MemberListEntry = {
@@ -32,6 +32,8 @@ export type MemberListEntry = {
   /** The name of an invalid field; the service of such a member is ignored. */
   refused?: string
 }
+
+const CHANNELS_TIMEOUT_MS = 2_000
 
 /** Converts a member of Serf's list. Every string is safe to print. */
 export const toMemberView = (serfMember: SerfMember): MemberListEntry => {
@@ -85,4 +87,23 @@ export const listMembers = async (
     .filter((entry) => status === undefined || entry.status === status)
     .sort(byRoleAndName)
   return { entries, hasAgentAnswered: channels.size > 0 }
+}
+
+/** The state of each member's peer channel, by member id; empty if the agent does not answer. */
+const fetchChannelStates = async (
+  context: AgentContext,
+): Promise<Map<string, { channel: string }>> => {
+  const agent = createAgentClient(context, 'read the channels', { timeoutMs: CHANNELS_TIMEOUT_MS })
+  try {
+    const [{ id: self }, { channels }] = await Promise.all([
+      agent.get('/v1/node'),
+      agent.get('/v1/channels'),
+    ])
+    // The local node has just answered.
+    const local = { id: self, channel: 'ok' }
+    return new Map([local, ...channels].map(({ id, channel }) => [id, { channel }]))
+  } catch {
+    // The member list comes from Serf, and is complete without the agent.
+    return new Map()
+  }
 }

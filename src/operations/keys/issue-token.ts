@@ -1,17 +1,21 @@
+import { execFile } from 'node:child_process'
+import { writeFile } from 'node:fs/promises'
+import { BlockList } from 'node:net'
+import { type NetworkInterfaceInfo, networkInterfaces } from 'node:os'
 import { join } from 'node:path'
+import { promisify } from 'node:util'
 import { type ParsedMember, parseMember } from '../../cluster/catalog/member.ts'
-import { readSecret } from '../../cluster/secret/secret-file.ts'
+import { OPEN_TO_HOSTS_FILE, readSecret } from '../../cluster/secret/secret-file.ts'
 import { encodeToken, type Seed } from '../../cluster/secret/token.ts'
+import { isHostNode } from '../../connect/nodes/find-host.ts'
 import { openSerf, readBootFile } from '../../connect/open-serf.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { readFileIfExists } from '../../lib/files.ts'
-import { joinHostPort } from '../../lib/net.ts'
+import { joinHostPort, splitHostPort } from '../../lib/net.ts'
 import { warnInLines } from '../../lib/terminal/screen.ts'
 import { pollUntil } from '../../lib/time.ts'
 import { parseStatus } from '../../views/node-status.ts'
 import type { OperationContext } from '../context.ts'
-import { openToHosts } from '../hosts/open-to-hosts.ts'
-import { localSeedsWarning } from '../hosts/token-warning.ts'
 
 /** How many other members a token lists, in case some are down when it is used. */
 const EXTRA_SEEDS = 3
@@ -20,6 +24,10 @@ const EXTRA_SEEDS = 3
 const READY_TIMEOUT_MS = 20_000
 
 const NOTICE_AFTER_MS = 1_000
+
+const OPEN_TIMEOUT_MS = 90_000
+
+type InterfaceAddresses = NodeJS.Dict<Pick<NetworkInterfaceInfo, 'address' | 'cidr' | 'family'>[]>
 
 /** Inside a node: the token with which others join its cluster. */
 export const issueToken = async (context: OperationContext): Promise<string> => {
@@ -99,4 +107,43 @@ const readToken = async (context: OperationContext) => {
     text: encodeToken({ secret, epoch, seeds }),
     problem: localSeedsWarning(reach, addresses),
   }
+}
+
+/**
+ * A host's node publishes no cluster ports until its token is requested. This makes it reachable
+ * from other hosts permanently, without interrupting its services or their connections.
+ */
+const openToHosts = async ({ env, runDir, err, signal }: OperationContext): Promise<void> => {
+  if (!isHostNode(env) || env['SERFNODE_REACH']) return
+  const readStatus = async () => parseStatus(await readFileIfExists(join(runDir, 'status.json')))
+  if ((await readStatus())?.reach === 'hosts') return
+  err.line('opening the ports of the cluster, so that other hosts can join')
+  await writeFile(OPEN_TO_HOSTS_FILE, '')
+  await promisify(execFile)('s6-svc', ['-r', '/run/service/agent'], { timeout: OPEN_TIMEOUT_MS })
+  const isOpen = async (): Promise<boolean> => {
+    const { reach, phase } = (await readStatus()) ?? {}
+    return reach === 'hosts' && phase === 'up'
+  }
+  await pollUntil(isOpen, { timeoutMs: OPEN_TIMEOUT_MS, intervalMs: 100, signal })
+  signal.throwIfAborted()
+}
+
+/**
+ * Warns if all seeds (`ip:port`) of a token are on the node's own Docker networks, because other
+ * hosts cannot join with it. Undefined if there is nothing to warn about.
+ */
+export const localSeedsWarning = (
+  reach: string | undefined,
+  addresses: readonly string[],
+  interfaces: InterfaceAddresses = networkInterfaces(),
+): string | undefined => {
+  if (reach !== 'engine' || addresses.length === 0) return undefined
+  const localNetworks = new BlockList()
+  for (const { family, cidr } of Object.values(interfaces).flatMap((entries) => entries ?? [])) {
+    const [address = '', prefix] = cidr?.split('/') ?? []
+    if (family === 'IPv4') localNetworks.addSubnet(address, Number(prefix))
+  }
+  const isLocal = (address: string): boolean => localNetworks.check(splitHostPort(address).host)
+  if (!addresses.every(isLocal)) return undefined
+  return `this token works only for nodes on this Docker engine, since other hosts cannot reach ${addresses.join(', ')}; for other hosts, start a node here with SERFNODE_REACH=hosts and use its token`
 }

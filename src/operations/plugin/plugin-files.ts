@@ -3,11 +3,12 @@
 
 import { lstat, mkdir, readFile, rename, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
+import * as v from 'valibot'
+import { getConfigFolders } from '../../drivers/docker/endpoint/resolve.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { embedScript } from '../../lib/embed-script.ts'
-import { writeDurable } from '../../lib/files.ts'
+import { readFileIfExists, writeDurable } from '../../lib/files.ts'
 import { shellQuote } from '../../lib/strings.ts'
-import type { PluginFolders } from './plugin-folders.ts'
 
 export type PluginName = 'serfnode' | 'compose'
 
@@ -15,6 +16,18 @@ export type PluginName = 'serfnode' | 'compose'
 const HEADER = '#!/bin/sh\n# Written by: serfnode plugin install\n'
 export const HIDE_FLAGS = embedScript('./hide-flags.sh', import.meta.url).trim()
 const MAX_SCRIPT_BYTES = 16_384
+
+/** Docker searches it before the folders that packages install into. */
+const SYSTEM_FOLDER = '/usr/local/lib/docker/cli-plugins'
+
+const ConfigSchema = v.pipe(
+  v.string(),
+  v.parseJson(),
+  v.object({ cliPluginsExtraDirs: v.array(v.string()) }),
+)
+
+/** Where to install, and the folders that Docker searches before that one. */
+type PluginFolders = { target: string; earlier: readonly string[] }
 
 const pluginPath = (folder: string, name: PluginName): string => join(folder, `docker-${name}`)
 
@@ -75,4 +88,16 @@ export const uninstallPlugin = async (name: PluginName, folder: string): Promise
   if (!owner) return []
   await unlink(path)
   return [`removed ${path}`]
+}
+
+export const findPluginFolders = async (
+  { system }: { system?: boolean },
+  env: NodeJS.ProcessEnv,
+): Promise<PluginFolders> => {
+  const { config } = getConfigFolders(env)
+  const parsed = v.safeParse(ConfigSchema, await readFileIfExists(join(config, 'config.json')))
+  const own = join(config, 'cli-plugins')
+  const folders = [...(parsed.success ? parsed.output.cliPluginsExtraDirs : []), own, SYSTEM_FOLDER]
+  const target = system ? SYSTEM_FOLDER : own
+  return { target, earlier: folders.slice(0, folders.indexOf(target)) }
 }

@@ -1,6 +1,7 @@
 // Reads the routes of a Compose file with their secrets and pages, before anything is started or built.
 
 import { CommandError } from '../../lib/command-error.ts'
+import { decodeFile } from '../../lib/strings.ts'
 import type { KeyPath } from '../../spec/compose/compose-value.ts'
 import { type LoadedProject, variablesFor } from '../../spec/compose/load/open-project.ts'
 import { isListNode } from '../../spec/compose/load/source-node.ts'
@@ -11,9 +12,10 @@ import type { RouteProblem } from '../../spec/ingress/ingress-request.ts'
 import { parseOwnCertificate } from '../../spec/ingress/own-certificate.ts'
 import { parseRouteUrl, type RouteLocation } from '../../spec/ingress/route-url.ts'
 import { parseRouteUsers } from '../../spec/ingress/route-users.ts'
+import { MAX_PAGE_BYTES } from '../../spec/ingress/route-values.ts'
+import { readBytesFile, tryReadBytes } from '../../spec/yaml/read-file.ts'
 import { readSecretText } from '../project/service-files.ts'
 import { throwIfAny } from '../up/guards/verdict.ts'
-import { readOutagePage } from './read-outage-page.ts'
 
 /** By service. `port` is absent if the file does not give it. */
 export type DeclaredRoutes = ReadonlyMap<
@@ -102,4 +104,18 @@ const toKeyPath = ({ source }: LoadedProject, { service, index, key }: RoutePlac
   const node = source.nodeAt(root)
   const path = node && isListNode(node) ? [...root, `${index}`] : root
   return source.nodeAt([...path, key]) ? [...path, key] : path
+}
+
+/** The proxy declares the page as UTF-8, which overrides a `meta` element with another encoding. */
+const readOutagePage = async (path: string): Promise<{ text?: string; problem?: string }> => {
+  const { bytes, problem } = await tryReadBytes(path, readBytesFile)
+  if (!bytes) return { problem: `read ${path}: ${problem}` }
+  const text = decodeFile(bytes)
+  const size = Buffer.byteLength(text)
+  if (/[\0\ufffd]/.test(text)) return { problem: `${path} is not UTF-8 text; save it as UTF-8` }
+  if (text.trim() === '') return { problem: `${path} is empty` }
+  if (size <= MAX_PAGE_BYTES) return { text }
+  return {
+    problem: `${path} has ${size} bytes, and may have ${MAX_PAGE_BYTES}; load large pictures from another site`,
+  }
 }

@@ -3,6 +3,7 @@
 
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
+import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
 import { replicaKey } from '../../lib/replica-key.ts'
@@ -12,6 +13,7 @@ import { ignoreNotFound } from '../../runtime/remove-container.ts'
 import type { Specs } from '../../spec/service/service-spec.ts'
 import type { PlacementView } from '../../views/placement-view.ts'
 import type { OperationContext } from '../context.ts'
+import { downProject } from '../down/down-project.ts'
 import { withNodeLock } from '../replace-node/node-lock.ts'
 import { isComposeContainer, isOneOff } from './compose-containers.ts'
 import {
@@ -19,11 +21,12 @@ import {
   checkPlacement,
   describeUnusedVolumes,
   markVolumes,
+  unmarkVolumes,
 } from './hand-over-volumes.ts'
 import { type Journal, readJournal, removeJournal, writeJournal } from './journal.ts'
 import { planJournal } from './plan-journal.ts'
-import { setAside } from './set-aside.ts'
-import { undoTakeOver } from './undo-take-over.ts'
+import { restoreNetworks } from './restore-networks.ts'
+import { bringBack, setAside } from './set-aside.ts'
 
 type TakeOver = { project: string; specs: Specs; host: HostClient }
 
@@ -127,4 +130,33 @@ const finish = async (
     warn(err, line)
   await removeJournal(docker, project)
   if (!err.hidesProgress) err.line(`took over ${project} from Docker Compose`)
+}
+
+/**
+ * Gives the project back to Compose, also after Ctrl-C. Unlike with an `UndoLog`, a step that fails
+ * ends it: Compose's containers must not start while a replica may still write to their volumes.
+ */
+export const undoTakeOver = async (
+  project: string,
+  journal: Journal,
+  specs: Specs,
+  interrupted: OperationContext,
+): Promise<void> => {
+  const context = { ...interrupted, signal: new AbortController().signal }
+  const docker = await context.docker()
+  for (const { id, name } of journal.containers) {
+    // Then only our marker leads to its anonymous volumes.
+    if (!(await inspectIfExists(docker, id)))
+      throw new CommandError('not-found', `its container ${name} has been removed`)
+  }
+  const { deployed } = journal
+  const selectAdded = (all: readonly string[]) => all.filter((name) => !deployed.includes(name))
+  const select = deployed.length > 0 ? selectAdded : undefined
+  await downProject({ name: project, select }, { services: [] }, context)
+  await restoreNetworks(docker, journal)
+  const progress = createProgress(context.err)
+  const problems = await bringBack(journal, { ...context, docker, specs, progress })
+  if (problems.length > 0) throw new CommandError('failed', problems.join('; '))
+  await unmarkVolumes(docker, journal)
+  await removeJournal(docker, project)
 }

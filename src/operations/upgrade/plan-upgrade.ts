@@ -1,7 +1,7 @@
 // Decides what `serfnode upgrade` does on each host, and which image it takes. Pure.
 
 import type { ContainerInspect, ImageInspect } from '../../drivers/docker/client.ts'
-import { isSwarmTask } from '../../runtime/swarm-task.ts'
+import { isSwarmTask } from '../../runtime/labels.ts'
 import { isNewerVersion } from '../../spec/versions/version-floor.ts'
 import {
   type BuildIdentity,

@@ -1,20 +1,25 @@
 // Moves, copies and hands over the volumes of one host. After each pass of the scheduler it finds
 // what the records ask of this host, so whatever a crash has interrupted is finished or undone.
 
-import type { Advice } from '../../lib/steps.ts'
+import { type Advice, formatAdvice } from '../../lib/steps.ts'
 import { currentSession, hasHeardFrom } from '../../scheduler/custody/holds.ts'
 import { type DataMove, isUnfinished, volumeNames } from '../../scheduler/custody/records.ts'
 import { listCurrentSeries } from '../../scheduler/custody/standby-series.ts'
 import { quorumMargin } from '../../scheduler/liveness.ts'
 import { updateRecord } from '../../scheduler/records/define-record.ts'
-import { protectionCodec } from '../../scheduler/records/kinds.ts'
+import { custodyCodec, protectionCodec } from '../../scheduler/records/kinds.ts'
 import { hostName } from '../../scheduler/state.ts'
-import type { ClusterView } from '../../scheduler/view.ts'
+import { type ClusterView, isSyncing } from '../../scheduler/view.ts'
 import { trackReceived } from '../../scheduler/volumes/rewound-volumes.ts'
 import { parseCopyName } from '../../spec/service/volume-copies.ts'
+import { listTransferEvents } from '../../views/transfer-events.ts'
 import { createArchiveRequests } from './archives/archive-requests.ts'
 import { createConversionRequests } from './conversions/conversion-requests.ts'
-import { type CustodyOptions, createCustodyContext } from './custody-context.ts'
+import {
+  type CustodyContext,
+  type CustodyOptions,
+  createCustodyContext,
+} from './custody-context.ts'
 import { createCustodyRequests } from './custody-requests.ts'
 import { listDuties, performDuty } from './handover-duties.ts'
 import {
@@ -30,7 +35,6 @@ import { type Absence, planFailovers, trackAbsences } from './plan-failover.ts'
 import { planSeries } from './plan-standby.ts'
 import { commitPromotion, promote } from './promotion.ts'
 import { offerCopy } from './standby.ts'
-import { createTransferLog } from './transfer-log.ts'
 import { createVolumeTasks } from './volume-tasks.ts'
 
 const NEVER = Number.POSITIVE_INFINITY
@@ -180,5 +184,25 @@ export const createCustodian = (options: CustodyOptions) => {
     ...createCustodyRequests(context, tasks),
     ...archiveRequests,
     ...conversionRequests,
+  }
+}
+
+/** Returns the function that logs the events of a view which the view before did not have. */
+const createTransferLog = ({ self, table, log }: CustodyContext) => {
+  const hasRunBefore = Boolean(table.get(custodyCodec.key(self))?.value)
+  /** An earlier agent has logged what the first view has, except a handover that this host has missed. */
+  const isUnlogged = (view: ClusterView, id: string): boolean =>
+    !hasRunBefore || listDuties(view).some(({ handover }) => handover.id === id)
+  let known: ReadonlyMap<string, unknown> | undefined
+  return (view: ClusterView): void => {
+    const events = listTransferEvents(view)
+    for (const [key, { level, transfer, ...advice }] of events) {
+      const isNew = known ? !known.has(key) : isUnlogged(view, transfer.id)
+      // What a host learns at its start may be long past, so it logs only its own part of that.
+      const isRelevant = (known && !isSyncing(view)) || [transfer.from, transfer.to].includes(self)
+      if (isNew && isRelevant)
+        log[level === 'warn' ? 'warn' : 'info']({ transfer: transfer.id }, formatAdvice(advice))
+    }
+    known = events
   }
 }

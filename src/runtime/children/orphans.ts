@@ -5,14 +5,13 @@ import { describeError } from '../../lib/errors.ts'
 import type { Logger } from '../../lib/log.ts'
 import { pause } from '../../lib/time.ts'
 import type { RuntimeDocker } from '../docker.ts'
-import { LABEL } from '../labels.ts'
+import { isFinishedSwarmTask, LABEL } from '../labels.ts'
 import { toObservedContainer } from '../observed-container.ts'
 import {
   type RemovalDocker,
   stopAndRemoveContainer,
   type VolumeRemovalPolicy,
 } from '../remove-container.ts'
-import { isFinishedSwarmTask } from '../swarm-task.ts'
 import { nodeVolumeScope } from '../volumes/owned-volumes.ts'
 import type { ParentNode } from './parent-node.ts'
 

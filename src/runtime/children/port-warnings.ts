@@ -1,6 +1,6 @@
 import type { ContainerInspect, PortMap } from '../../drivers/docker/container-types.ts'
 import type { ChildPort, ChildSettings } from '../../spec/types.ts'
-import { isSwarmTask } from '../swarm-task.ts'
+import { isSwarmTask } from '../labels.ts'
 
 /**
  * In these network modes Docker publishes nothing, or everything is on the host's network anyway.

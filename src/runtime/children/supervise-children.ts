@@ -7,7 +7,7 @@ import { monotonicNow, RESYNC_MS, waitAtMost } from '../../lib/time.ts'
 import { isFinalState, type TaskStatus } from '../../spec/task/status.ts'
 import type { ChildSettings } from '../../spec/types.ts'
 import type { RuntimeDocker } from '../docker.ts'
-import { LABEL } from '../labels.ts'
+import { isSwarmTask, LABEL } from '../labels.ts'
 import { isUp, parseEngineTime } from '../observed-container.ts'
 import {
   createReconciler,
@@ -16,7 +16,6 @@ import {
   type TaskSource,
 } from '../reconciler/reconciler.ts'
 import type { TaskResult } from '../reconciler/task-status.ts'
-import { isSwarmTask } from '../swarm-task.ts'
 import { startAutoRemoveHelper } from './auto-remove.ts'
 import { toChildTasks } from './child-tasks.ts'
 import {

@@ -1,11 +1,15 @@
 // Runs the `pre_start` hooks of a container that is about to start, each in an init container.
-import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
+import type {
+  ContainerCreate,
+  ContainerSummary,
+  HostConfig,
+} from '../../drivers/docker/container-types.ts'
 import { pause } from '../../lib/time.ts'
 import type { InitHook } from '../../spec/service/hooks.ts'
 import type { RuntimeDocker } from '../docker.ts'
 import { createContainerWithFiles, updateContainerFiles } from '../files/container-files.ts'
 import { findImage } from '../images/find-image.ts'
-import { LABEL } from '../labels.ts'
+import { isAnonymousVolume, LABEL } from '../labels.ts'
 import type { ObservedContainer } from '../observed-container.ts'
 import type { DesiredContainer } from '../reconciler/task.ts'
 import { listInitContainers, removeInitContainers } from '../remove-container.ts'
@@ -17,7 +21,6 @@ import {
   readOutputTail,
 } from './hook-error.ts'
 import type { HookCursor } from './hook-journal.ts'
-import { initContainerBody } from './init-container.ts'
 
 export type InitRequest = {
   hooks: readonly InitHook[]
@@ -100,3 +103,49 @@ const startInitContainer = async (
   await docker.startContainer(Id)
   return Id
 }
+
+// The container in which a `pre_start` hook runs.
+
+/**
+ * As in Compose, it shares the volumes, the network and the variables of `replica`, which was
+ * created from `body`. That includes its addresses, which are free while it does not run. Everything
+ * else comes from the hook and its image.
+ */
+const initContainerBody = (
+  { command, user, privileged, working_dir, environment = [] }: InitHook,
+  { index, image }: { index: number; image: string },
+  replica: Pick<ObservedContainer, 'id' | 'mounts'>,
+  { Env = [], HostConfig = {}, NetworkingConfig }: ContainerCreate,
+): ContainerCreate => {
+  const overridden = new Set(environment.map(variableName))
+  const borrowed = replica.mounts.flatMap(({ Name = '' }) => (isAnonymousVolume(Name) ? Name : []))
+  return {
+    Image: image,
+    ...(command && { Cmd: [...command] }),
+    ...(user && { User: user }),
+    ...(working_dir && { WorkingDir: working_dir }),
+    Env: [...Env.filter((entry) => !overridden.has(variableName(entry))), ...environment],
+    Healthcheck: { Test: ['NONE'] },
+    Labels: {
+      [LABEL.helper]: 'pre_start',
+      [LABEL.initOf]: replica.id,
+      [LABEL.hookIndex]: String(index),
+      [LABEL.volumes]: borrowed.join(','),
+    },
+    HostConfig: {
+      ...networkSettings(HostConfig),
+      ...(privileged && { Privileged: true }),
+      VolumesFrom: [replica.id],
+    },
+    ...(NetworkingConfig && { NetworkingConfig }),
+  }
+}
+
+const networkSettings = ({ NetworkMode, Dns, DnsSearch, DnsOptions }: HostConfig): HostConfig => ({
+  ...(NetworkMode && { NetworkMode }),
+  ...(Dns && { Dns }),
+  ...(DnsSearch && { DnsSearch }),
+  ...(DnsOptions && { DnsOptions }),
+})
+
+const variableName = (entry: string): string => entry.split('=', 1)[0] ?? ''

@@ -1,15 +1,20 @@
 // Orders one certificate by DNS-01, in a container of lego. The account's key and the credentials go
 // through its standard input into memory, so neither `docker inspect` nor a disk has them.
+
+import type { KeyObject } from 'node:crypto'
 import { text } from 'node:stream/consumers'
 import { AcmeError, readRateLimit } from '../../drivers/acme/errors.ts'
 import { type Docker, isDockerError } from '../../drivers/docker/client.ts'
 import { removeHelper } from '../../drivers/docker/helpers/lifecycle.ts'
 import { adviseOnResolvers, describeLegoFailure } from '../../drivers/lego/lego-failure.ts'
+import { embedScript, withVariables } from '../../lib/embed-script.ts'
 import { describeError, SerfnodeError } from '../../lib/errors.ts'
+import { shellQuote } from '../../lib/strings.ts'
 import { deadlineSignal } from '../../lib/time.ts'
+import { toPem } from '../../lib/x509.ts'
+import type { AcmeDns } from '../../spec/ingress/acme-dns.ts'
 import { startAttachedHelper } from '../attached-helper.ts'
 import { LABEL } from '../labels.ts'
-import { LEGO_COMMAND, type LegoOrder, toLegoInput } from './lego-script.ts'
 
 /** Its message has no credentials. */
 export class LegoError extends SerfnodeError<'image' | 'failed' | 'timeout'> {}
@@ -71,4 +76,42 @@ const removeUnstarted = async (docker: Docker, minAgeMs: number): Promise<void> 
   for (const { Id, State, Created } of await docker.listContainers({ all: true, labels }))
     if (State !== 'running' && Date.now() - Created * 1000 > minAgeMs)
       await removeHelper(docker, Id)
+}
+
+// What runs in lego's container. It needs `/lego` of version 4, and a shell with BusyBox's commands.
+
+type LegoOrder = {
+  dns: AcmeDns
+  /** The URL of the ACME directory, and the PEM of the authority that has signed its server. */
+  directory: string
+  ca?: string | undefined
+  accountKey: KeyObject
+  /** In DER. */
+  csr: Buffer
+}
+
+export const LEGO_COMMAND = ['sh', '-c', embedScript('./run-input.sh', import.meta.url)]
+
+/** lego names an account's folder after `--email`, which it sends only to register one. */
+const ACCOUNT = 'serfnode'
+/** The agent's own deadline comes first, unless the agent is frozen. */
+const GRACE_S = 10
+
+/** The secrets travel in the input, since the engine shows a container's command and variables. */
+export const toLegoInput = (order: LegoOrder, timeoutMs: number): string => {
+  const { dns, ca, accountKey, csr } = order
+  const directory = new URL(order.directory)
+  const variables = { HOME: '/tmp', ...dns.environment, LEGO_CA_CERTIFICATES: ca ? 'ca.pem' : '' }
+  const assignments = Object.entries(variables).map(([name, value]) => `${name}=${value}`)
+  const flags = [`--server=${directory.href}`, `--email=${ACCOUNT}`, `--dns=${dns.provider}`]
+  for (const resolver of dns.resolvers ?? []) flags.push(`--dns.resolvers=${resolver}`)
+  const script = withVariables(embedScript('./lego.sh', import.meta.url), {
+    ACCOUNT_FOLDER: `accounts/${directory.host.replaceAll(':', '_')}/${ACCOUNT}`,
+    ACCOUNT_KEY: String(accountKey.export({ format: 'pem', type: 'sec1' })),
+    REQUEST: toPem('CERTIFICATE REQUEST', csr),
+    CA: ca ?? '',
+    TIMEOUT_S: Math.ceil(timeoutMs / 1000) + GRACE_S,
+  })
+  const words = [...assignments, '--', ...flags].map(shellQuote).join(' ')
+  return `${Buffer.from(`set -- ${words}\n${script}`).toString('base64')}\n`
 }

@@ -2,8 +2,7 @@
 import type { IpamConfig, NetworkCreateOptions } from '../../drivers/docker/api/networks.ts'
 import { stableHash } from '../../lib/hash.ts'
 import { overlaps } from '../../lib/ip.ts'
-import type { NetworkLayout } from '../../spec/service/network-layout.ts'
-import type { NetworkDefinition } from '../../spec/service/networking.ts'
+import type { NetworkDefinition, NetworkLayout } from '../../spec/service/networking.ts'
 import { LABEL } from '../labels.ts'
 import type { HostAssignments, ServiceAssignment } from '../replicas/assignments.ts'
 

@@ -1,6 +1,6 @@
 // Gives each container its address on each cluster network, before the container is created. Pure.
 import { contains } from '../../lib/ip.ts'
-import { type InterfaceAddresses, withIpv6 } from '../../spec/service/network-layout.ts'
+import { type InterfaceAddresses, withIpv6 } from '../../spec/service/networking.ts'
 import type { AssignedNetwork } from '../replicas/assignments.ts'
 
 /** By network name. */

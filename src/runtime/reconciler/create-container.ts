@@ -1,10 +1,12 @@
 import { isDockerError } from '../../drivers/docker/errors.ts'
+import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import type { RuntimeDocker } from '../docker.ts'
+import { TaskError } from '../errors.ts'
 import { createContainerWithFiles } from '../files/container-files.ts'
 import { removeUnusedFileVolumes } from '../files/file-volume.ts'
-import { getTaskId, LABEL } from '../labels.ts'
-import type { ObservedContainer } from '../observed-container.ts'
-import { ignoreNotFound } from '../remove-container.ts'
+import { childContainerName, getTaskId, LABEL } from '../labels.ts'
+import { type ObservedContainer, toObservedContainer } from '../observed-container.ts'
+import { ignoreNotFound, stopAndRemoveContainer } from '../remove-container.ts'
 import { inheritVolumes, swappedVolumeWarnings } from '../volumes/inherit-volumes.ts'
 import {
   findLeftoverVolumes,
@@ -18,7 +20,6 @@ import {
   labelSubstitutes,
   rejectSubstitutes,
 } from '../volumes/required-volumes.ts'
-import { freeContainerName } from './free-name.ts'
 import type { DesiredContainer, Task, TaskOwner } from './task.ts'
 
 type CreateRequest = {
@@ -143,4 +144,51 @@ const excludeInUse = async (
   )
   const inUse = new Set(namesakes.flatMap(({ Mounts }) => Mounts.map(({ Name }) => Name)))
   return leftovers.filter(({ name }) => !inUse.has(name))
+}
+
+/**
+ * Frees a container name that a task needs. An orphaned child is removed, and its volumes pass to
+ * `owner`. A child whose node was renamed is renamed to match. Any other container stays, and this
+ * rejects with TaskError `name-taken`.
+ */
+export const freeContainerName = async (
+  docker: RuntimeDocker,
+  name: string,
+  owner: TaskOwner,
+): Promise<void> => {
+  const namesake = await inspectIfExists(docker, name)
+  if (!namesake) return
+  const {
+    [LABEL.owner]: parentId,
+    [LABEL.child]: child,
+    [LABEL.node]: node,
+  } = namesake.Config.Labels
+  const nameTaken = (by: string) =>
+    new TaskError('name-taken', `the container name ${name} is used by ${by}`)
+  if (!parentId || !child)
+    throw nameTaken('another container; choose another name, or rename that one')
+  // Our own container will show up in the next observation.
+  if (parentId === owner.containerId) return
+  const parent = await inspectIfExists(docker, parentId)
+  if (!parent) {
+    return stopAndRemoveContainer(docker, toObservedContainer(namesake), {
+      scope: owner.volumeScope,
+    })
+  }
+  const matchingName = childContainerName(child, parent.Name.replace(/^\//, ''))
+  if (matchingName === name) throw nameTaken(`a child of node ${node}, which still exists`)
+  await renameWithFallback(docker, namesake.Id, matchingName)
+}
+
+const renameWithFallback = async (
+  docker: RuntimeDocker,
+  id: string,
+  name: string,
+): Promise<void> => {
+  try {
+    await ignoreNotFound(docker.renameContainer(id, name))
+  } catch (error) {
+    if (!isDockerError(error, 'conflict')) throw error
+    await ignoreNotFound(docker.renameContainer(id, `${name}_${id.slice(0, 6)}`))
+  }
 }

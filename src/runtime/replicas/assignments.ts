@@ -1,5 +1,8 @@
-import type { InterfaceAddresses, NetworkLayout } from '../../spec/service/network-layout.ts'
-import type { NetworkDefinition } from '../../spec/service/networking.ts'
+import type {
+  InterfaceAddresses,
+  NetworkDefinition,
+  NetworkLayout,
+} from '../../spec/service/networking.ts'
 import type { ServiceSpec } from '../../spec/service/service-spec.ts'
 import type { SharedHookRole } from '../reconciler/task.ts'
 import type { RequiredVolume } from '../volumes/required-volumes.ts'

@@ -1,8 +1,13 @@
 import type { ContainerInspect } from '../../drivers/docker/container-types.ts'
 import { normalizeMountPath } from '../../spec/container/mount-path.ts'
 import { parseBind } from '../../spec/container/parse-bind.ts'
-import { borrowedVolumes, inheritedVolumes, isAnonymousVolume, LABEL } from '../labels.ts'
-import { swarmTaskSlot } from '../swarm-task.ts'
+import {
+  borrowedVolumes,
+  inheritedVolumes,
+  isAnonymousVolume,
+  LABEL,
+  swarmTaskSlot,
+} from '../labels.ts'
 
 /** An anonymous volume that belongs to a container, as opposed to one that it has borrowed. */
 export type OwnedVolume = {

@@ -2,8 +2,7 @@
 // each pass, so this file computes with plain numbers.
 import { sumBy } from 'es-toolkit'
 import { addressAt, rangeSize } from '../../lib/ip.ts'
-import type { NetworkLayout } from '../../spec/service/network-layout.ts'
-import type { NetworkDefinition } from '../../spec/service/networking.ts'
+import type { NetworkDefinition, NetworkLayout } from '../../spec/service/networking.ts'
 import { subnetConfig } from './definition.ts'
 import { infrastructureRange, namedAddresses } from './layout.ts'
 

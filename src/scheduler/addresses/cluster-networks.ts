@@ -2,8 +2,12 @@
 // copy of its plan, and its own address. Where those disagree, the rules here say which one counts,
 // the same on every host. `repair.ts` then rewrites the others.
 import { addressAt, contains, normalizeIp, overlaps } from '../../lib/ip.ts'
-import { type InterfaceAddresses, withIpv6 } from '../../spec/service/network-layout.ts'
-import { type NetworkAttachment, routedAttachments } from '../../spec/service/networking.ts'
+import {
+  type InterfaceAddresses,
+  type NetworkAttachment,
+  routedAttachments,
+  withIpv6,
+} from '../../spec/service/networking.ts'
 import type { DesiredService } from '../state.ts'
 import { type AddressSpace, createAddressSpace } from './address-space.ts'
 import { byName, subnetConfig } from './definition.ts'

@@ -10,8 +10,11 @@ import {
   rangeSize,
   subnetAt,
 } from '../../lib/ip.ts'
-import { IPV4_PREFIX_LIMITS, type NetworkLayout } from '../../spec/service/network-layout.ts'
-import type { NetworkDefinition } from '../../spec/service/networking.ts'
+import {
+  IPV4_PREFIX_LIMITS,
+  type NetworkDefinition,
+  type NetworkLayout,
+} from '../../spec/service/networking.ts'
 import { subnetConfig, subnetSetting } from './definition.ts'
 import { AddressError } from './errors.ts'
 import { IPV6_EXTRA_BITS } from './subnets.ts'

@@ -1,7 +1,10 @@
 // What the records of services and hosts say about networks.
 import type { ContainerEndpoint, TunnelIdentity } from '../../network/topology/topology.ts'
-import type { InterfaceAddresses, NetworkLayout } from '../../spec/service/network-layout.ts'
-import type { NetworkDefinition } from '../../spec/service/networking.ts'
+import type {
+  InterfaceAddresses,
+  NetworkDefinition,
+  NetworkLayout,
+} from '../../spec/service/networking.ts'
 
 /** What all services on a cluster network agree on. */
 export type NetworkPlan = {

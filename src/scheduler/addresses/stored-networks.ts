@@ -5,11 +5,13 @@ import * as v from 'valibot'
 import { contains, isCidr, normalizeIp, prefixLength } from '../../lib/ip.ts'
 import { dictionary, FiniteNumberSchema, isJsonObject, PortSchema } from '../../lib/json-schemas.ts'
 import {
+  CidrSchema,
   InterfaceAddressesSchema,
   IPV4_PREFIX_LIMITS,
+  Ipv4Schema,
+  NetworkDefinitionSchema,
   NetworkLayoutSchema,
-} from '../../spec/service/network-layout.ts'
-import { CidrSchema, Ipv4Schema, NetworkDefinitionSchema } from '../../spec/service/networking.ts'
+} from '../../spec/service/networking.ts'
 import { isServiceKey } from '../../spec/service/schema.ts'
 import { subnetConfig } from './definition.ts'
 import { checkIpam } from './layout.ts'

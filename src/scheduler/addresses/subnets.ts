@@ -8,8 +8,7 @@ import {
   prefixLength,
   subnetAt,
 } from '../../lib/ip.ts'
-import type { NetworkLayout } from '../../spec/service/network-layout.ts'
-import type { NetworkDefinition } from '../../spec/service/networking.ts'
+import type { NetworkDefinition, NetworkLayout } from '../../spec/service/networking.ts'
 import type { HostRecord } from '../state.ts'
 import { subnetConfig, subnetSetting } from './definition.ts'
 import { AddressError } from './errors.ts'

@@ -16,7 +16,7 @@ import type {
   TopologyPeer,
   TopologyService,
 } from '../../network/topology/topology.ts'
-import { type NetworkLayout, withIpv6 } from '../../spec/service/network-layout.ts'
+import { type NetworkLayout, withIpv6 } from '../../spec/service/networking.ts'
 import { toCatalogPorts } from '../catalog-ports.ts'
 import { PHASE_RANKS } from '../claim-precedence.ts'
 import { isLeftBehind } from '../custody/handovers.ts'

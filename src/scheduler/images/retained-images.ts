@@ -2,10 +2,16 @@ import type { NeededImages } from '../../runtime/images/owned-image-notes.ts'
 import type { RetainedImages } from '../../runtime/images/remove-fetched.ts'
 import type { RetainedCopies } from '../../runtime/mounts/remove-copies.ts'
 import { type ImageIdentity, specImages } from '../../spec/service/image-identity.ts'
-import { versionsInRecord } from '../releases/lineage.ts'
-import { type ReleaseImage, restorableImages } from '../releases/release-images.ts'
+import { historyOf, versionsInRecord } from '../releases/lineage.ts'
+import { toReleaseImage } from '../releases/new-release.ts'
+import { hasOutcome, type Release } from '../releases/release.ts'
 import type { ClusterState, ServiceVersion } from '../state.ts'
 import type { ServiceImages } from './deployed-images.ts'
+
+type ReleaseImage = Release['image']
+
+/** Images are large, so hosts keep those of fewer releases than the history lists. */
+const RELEASES_WITH_IMAGES = 3
 
 const toIdentity = ({ name, id, mark }: ReleaseImage): ImageIdentity => ({
   image: name,
@@ -68,3 +74,16 @@ export const findRetainedCopies = ({ services, histories }: ClusterState): Retai
       .flatMap(toHashes),
   }
 }
+
+/** The images that hosts keep, for the services and for a rollback. */
+export const restorableImages = (state: ClusterState): ReleaseImage[] =>
+  [...state.services].flatMap(([serviceKey, service]) => {
+    const { releases, specs } = historyOf(state, serviceKey)
+    const restorable = releases.filter(
+      (release) => hasOutcome(release, 'deployed') && specs.has(release.version),
+    )
+    return [
+      ...versionsInRecord(service).map(({ spec }) => toReleaseImage(spec)),
+      ...restorable.slice(-RELEASES_WITH_IMAGES).map(({ image }) => image),
+    ]
+  })

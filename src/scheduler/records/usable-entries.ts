@@ -1,6 +1,5 @@
 // Which records of a host's file may be used when some of them are damaged.
-import type { TableEntry } from '../../cluster/store/entry.ts'
-import type { EntryFilter } from '../../cluster/store/stored-table.ts'
+import type { EntryFilter, TableEntry } from '../../cluster/store/entry.ts'
 import { projectOfKey, replicaService } from '../../lib/replica-key.ts'
 import { findKind } from './find-kind.ts'
 import { hostCodec, serviceCodec } from './kinds.ts'

@@ -2,8 +2,10 @@
 
 import type { Table } from '../../cluster/store/table.ts'
 import { projectOfKey, toServiceKey } from '../../lib/replica-key.ts'
+import type { NextStep } from '../../lib/steps.ts'
 import { findBypassedRoute } from '../../spec/ingress/bypasses.ts'
 import { routeUrl } from '../../spec/ingress/routes.ts'
+import { withoutOutage } from '../../spec/service/members.ts'
 import { findScalingObstacle, isJob } from '../../spec/service/service-spec.ts'
 import { withNetworks } from '../addresses/plan-edits.ts'
 import { withCurrentSettings } from '../automatic-rollback.ts'
@@ -13,13 +15,19 @@ import {
   requireService,
   SchedulerError,
 } from '../desired-state.ts'
-import type { DesiredService, ServiceEdit } from '../state.ts'
+import {
+  type ClusterState,
+  type DesiredService,
+  previousVersion,
+  type ServiceEdit,
+  type ServiceRecord,
+  type ServiceVersion,
+} from '../state.ts'
 import type { ClusterView } from '../view.ts'
 import { checkVolumeForms } from '../volumes/replicated-volumes.ts'
 import { writeEdits } from '../write-edits.ts'
+import { findSpec, historyOf } from './lineage.ts'
 import { recordReleases } from './new-release.ts'
-import { queueRollbacks } from './rollback-queue.ts'
-import { findRollbackTarget } from './rollback-target.ts'
 
 export type RollbackRequest = {
   /** The id of the release to return to. Default: the previous stable version. */
@@ -117,3 +125,44 @@ const writeRollbacks = (
   writeEdits(table, view.self, withNetworks(edits, view.state, { clock: table.now() }))
   recordReleases(table, view, edits, { user })
 }
+
+/** The version that a rollback to the release with this id deploys, or why there is none. */
+const findRollbackTarget = (
+  serviceKey: string,
+  service: ServiceRecord,
+  state: ClusterState,
+  releaseId: string | undefined,
+): ServiceVersion | { obstacle: string; steps?: NextStep[] } => {
+  if (releaseId === undefined)
+    return previousVersion(service) ?? { obstacle: `${serviceKey} has no earlier version` }
+  const history = historyOf(state, serviceKey)
+  const release = history.releases.find(({ id }) => id === releaseId)
+  if (!release)
+    return {
+      obstacle: `${serviceKey} has no such release`,
+      steps: [{ text: 'see', command: 'serfnode history' }],
+    }
+  const kept = findSpec(release.version, service, history)
+  if (!kept) {
+    const reason = `the settings of release ${release.number} of ${serviceKey} are no longer kept`
+    return {
+      obstacle: reason,
+      steps: [{ text: 'to deploy it again, restore its files and run', command: 'serfnode up' }],
+    }
+  }
+  // `create` deployed it, but a rollback starts it.
+  const { no_start: _, replaces_at_once: __, ...spec } = withoutOutage(kept.spec)
+  return { spec, home: kept.home }
+}
+
+/** Marks the services that follow `first`, so that a rollback which is repeated can tell how far it came. */
+const queueRollbacks = (
+  queue: readonly string[],
+  first: string,
+  { services }: ClusterState,
+): ServiceEdit[] =>
+  [...services]
+    .filter(
+      ([key, { isRollbackQueued }]) => queue.includes(key) && key !== first && !isRollbackQueued,
+    )
+    .map(([key, service]) => [key, { ...service, isRollbackQueued: true }])

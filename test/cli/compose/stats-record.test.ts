@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as v from 'valibot'
-import { toStatsRecord } from '../../../src/cli/compose/stats-record.ts'
+import { toStatsRecord } from '../../../src/cli/commands/compose/stats.ts'
 import {
   MeasurementSchema,
   toMeasuredUsage,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { describeJoinFailure } from '../../../src/cluster/join/join-problem.ts'
+import { describeJoinFailure } from '../../../src/cluster/join/stay-joined.ts'
 import { SerfError } from '../../../src/drivers/serf/client.ts'
 import { join } from '../../../src/drivers/serf/commands/join.ts'
 

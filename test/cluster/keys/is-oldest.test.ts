@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { isOldest } from '../../../src/cluster/keys/is-oldest.ts'
+import { isOldest } from '../../../src/cluster/keys/key-manager.ts'
 
 const member = (id: string, timestamp?: string) => ({
   id,

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { isMemberName, isValidNodeName, isValidRole } from '../../../src/cluster/catalog/fields.ts'
 import { defaultNodeName, newMemberId } from '../../../src/cluster/membership/member-name.ts'
-import { swarmTaskSlot } from '../../../src/runtime/swarm-task.ts'
+import { swarmTaskSlot } from '../../../src/runtime/labels.ts'
 import { loadSettings } from '../../../src/spec/node-file/load-settings.ts'
 
 const CANDIDATES = [

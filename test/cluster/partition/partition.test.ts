@@ -5,7 +5,7 @@ import { assessPartition } from '../../../src/cluster/partition/partition.ts'
 import {
   diffPartition,
   reportedMissingIds,
-} from '../../../src/cluster/partition/partition-change.ts'
+} from '../../../src/cluster/partition/partition-reporter.ts'
 import type { ProbeState } from '../../../src/cluster/rpc/prober.ts'
 
 /** A cluster of one, with no member missing. */

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { before, describe, test } from 'node:test'
-import { readLocalText } from '../../../src/drivers/docker/api/read-local-text.ts'
+import { readLocalText } from '../../../src/drivers/docker/api/read-text.ts'
 import { docker as run } from '../../support/docker.ts'
 import { realEngine } from './real-engine.ts'
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { createCircuitBreaker } from '../../../src/events/handlers/circuit-breaker.ts'
-import { createRunTimes } from '../../../src/events/handlers/run-times.ts'
+import { createRunTimes } from '../../../src/events/handlers/handler.ts'
 
 describe('the circuit breaker', () => {
   const start = () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { DockerError } from '../../../src/drivers/docker/errors.ts'
 import type { CommandError } from '../../../src/lib/command-error.ts'
-import { explainFailedStep } from '../../../src/operations/base-image/explain-failed-step.ts'
+import { explainFailedStep } from '../../../src/operations/base-image/build-image.ts'
 
 const SCRIPT = 'apt-get update; '.repeat(100)
 const failure = new DockerError(

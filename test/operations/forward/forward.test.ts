@@ -10,8 +10,7 @@ import { parsePortPair } from '../../../src/cli/commands/app/forward.ts'
 import { WINDOW_BYTES } from '../../../src/connect/bridge/frames.ts'
 import { portBridgeCommand } from '../../../src/connect/bridge/program.ts'
 import { describeError } from '../../../src/lib/errors.ts'
-import { forwardPort } from '../../../src/operations/forward/forward-port.ts'
-import { servePort } from '../../../src/operations/forward/serve-port.ts'
+import { forwardPort, servePort } from '../../../src/operations/forward/forward-port.ts'
 import {
   createServiceDialer,
   type DialTarget,

@@ -4,7 +4,7 @@ import { formatRemovalAdvice } from '../../../src/cli/output/problems.ts'
 import { renderPlacement } from '../../../src/cli/output/replica-table.ts'
 import { createScreen } from '../../../src/lib/terminal/screen.ts'
 import { listUnready } from '../../../src/operations/hosts/lost/await-recovery.ts'
-import { findLostHost } from '../../../src/operations/hosts/lost/find-lost-host.ts'
+import { findLostHost } from '../../../src/operations/hosts/lost/forget-host.ts'
 import {
   findWorsening,
   inheritedLabels,

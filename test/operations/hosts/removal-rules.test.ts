@@ -12,7 +12,7 @@ import {
   describeRemoval,
   toRemovalJson,
 } from '../../../src/operations/hosts/lost/describe-removal.ts'
-import { findLostHost } from '../../../src/operations/hosts/lost/find-lost-host.ts'
+import { findLostHost } from '../../../src/operations/hosts/lost/forget-host.ts'
 import { findWorsening, planRemoval } from '../../../src/operations/hosts/lost/plan-removal.ts'
 import { UPGRADE_LABEL } from '../../../src/spec/versions/upgrade-grace.ts'
 import type { PlacementView } from '../../../src/views/placement-view.ts'

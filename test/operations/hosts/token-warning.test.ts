@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { localSeedsWarning } from '../../../src/operations/hosts/token-warning.ts'
+import { localSeedsWarning } from '../../../src/operations/keys/issue-token.ts'
 
 const networkInterface = (address: string, prefix: number, family: 'IPv4' | 'IPv6' = 'IPv4') => ({
   address,

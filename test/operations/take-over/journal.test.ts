@@ -5,7 +5,7 @@ import {
   describeUnusedVolumes,
 } from '../../../src/operations/take-over/hand-over-volumes.ts'
 import { planJournal } from '../../../src/operations/take-over/plan-journal.ts'
-import { undoTakeOver } from '../../../src/operations/take-over/undo-take-over.ts'
+import { undoTakeOver } from '../../../src/operations/take-over/take-over-project.ts'
 import type { Specs } from '../../../src/spec/service/service-spec.ts'
 import { createStockedHost } from '../../cli/stocked-host.ts'
 import { composeLabels } from './compose-labels.ts'

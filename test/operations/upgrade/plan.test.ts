@@ -13,7 +13,7 @@ import {
   type UpgradeTarget,
 } from '../../../src/operations/upgrade/plan-upgrade.ts'
 import type { InstalledHost } from '../../../src/operations/upgrade/survey-hosts.ts'
-import { SWARM_TASK_LABEL } from '../../../src/runtime/swarm-task.ts'
+import { SWARM_TASK_LABEL } from '../../../src/runtime/labels.ts'
 import { imageOf, nodeOf } from './fixtures.ts'
 
 const TARGET = { version: '1.9.0', packagesSince: 0, renewsRouters: false }

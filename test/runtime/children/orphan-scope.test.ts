@@ -4,7 +4,7 @@ import { SILENT_LOG } from '../../../src/lib/log.ts'
 import { findOrphans, removableOrphans } from '../../../src/runtime/children/orphans.ts'
 import { cleanUpAfterSwarmTask } from '../../../src/runtime/children/swarm-cleanup.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
-import { freeContainerName } from '../../../src/runtime/reconciler/free-name.ts'
+import { freeContainerName } from '../../../src/runtime/reconciler/create-container.ts'
 import { createStockedEngine } from '../stocked-engine.ts'
 
 const ORPHAN = { [LABEL.child]: 'db', [LABEL.owner]: 'gone', [LABEL.cluster]: 'shop' }

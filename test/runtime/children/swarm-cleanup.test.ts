@@ -4,8 +4,7 @@ import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { inspectIfExists } from '../../../src/drivers/docker/inspect.ts'
 import { pause } from '../../../src/lib/time.ts'
-import { LABEL } from '../../../src/runtime/labels.ts'
-import { SWARM_TASK_LABEL } from '../../../src/runtime/swarm-task.ts'
+import { LABEL, SWARM_TASK_LABEL } from '../../../src/runtime/labels.ts'
 import {
   docker,
   listChildren,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { parseMountTable } from '../../../src/runtime/mounts/probe/mount-table.ts'
+import { parseMountTable } from '../../../src/runtime/mounts/probe/run-probe.ts'
 
 test('a mount table has the topmost mount of each path, with its spaces', () => {
   const mountinfo = [

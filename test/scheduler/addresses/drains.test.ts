@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { listDroppedDrains } from '../../../src/host/network/dropped-drains.ts'
+import { listDroppedDrains } from '../../../src/host/network/host-network.ts'
 import { describeServiceState } from '../../../src/operations/progress/service-state.ts'
 import { findAwaitedRouters } from '../../../src/scheduler/addresses/drains.ts'
 import { toTopology } from '../../../src/scheduler/addresses/topology.ts'

@@ -6,8 +6,8 @@ import {
   refreshServiceFiles,
   scaleServices,
 } from '../../../src/scheduler/desired-state.ts'
+import { restorableImages } from '../../../src/scheduler/images/retained-images.ts'
 import { findRelease } from '../../../src/scheduler/releases/lineage.ts'
-import { restorableImages } from '../../../src/scheduler/releases/release-images.ts'
 import { MAX_SPEC_BYTES, REMOVED_HISTORY_MS } from '../../../src/scheduler/releases/retention.ts'
 import { rollbackService } from '../../../src/scheduler/releases/roll-back.ts'
 import { placed } from '../../runtime/replicas/fixtures.ts'

@@ -3,14 +3,15 @@ import { printable } from '../../../lib/terminal/printable.ts'
 import { compareContainers } from '../../../operations/containers/project-containers.ts'
 import {
   followProjectStats,
+  type MeasuredContainer,
   measureEngine,
   type StatsFrame,
 } from '../../../operations/monitor/project-stats.ts'
 import { resolveProject } from '../../../operations/project/find-project.ts'
+import { formatSize } from '../../../spec/units.ts'
 import { argument, option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'
 import { formatOption, formatRecords } from '../../compose/format/format-records.ts'
-import { toStatsRecord } from '../../compose/stats-record.ts'
 import { exitCodeOfView } from '../../exit-code.ts'
 import { withFullScreen } from '../../output/full-screen.ts'
 
@@ -32,6 +33,8 @@ const TITLES = {
   BlockIO: 'BLOCK I/O',
   PIDs: 'PIDS',
 }
+
+const MEMORY_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB', 'EiB']
 
 const render = (
   { containers, hostCount }: Omit<StatsFrame, 'missing'>,
@@ -84,4 +87,31 @@ export const composeStats = defineComposeCommand<StatsOptions>({
     else await follow((frame) => out.write(render(frame, options)), signal)
     return 130
   },
+})
+
+const formatMemory = (bytes: number): string => {
+  const power = MEMORY_UNITS.findLastIndex((_, index) => index === 0 || bytes >= 1024 ** index)
+  return `${Number((bytes / 1024 ** power).toPrecision(4))}${MEMORY_UNITS[power]}`
+}
+
+/** The fields of `docker compose stats --format`, and `Host`. */
+export const toStatsRecord = (
+  {
+    containerId,
+    container,
+    host,
+    usage,
+  }: Pick<MeasuredContainer, 'containerId' | 'container' | 'host' | 'usage'>,
+  { trunc }: { trunc: boolean },
+) => ({
+  BlockIO: `${formatSize(usage.read)} / ${formatSize(usage.written)}`,
+  CPUPerc: `${usage.cpuPercent.toFixed(2)}%`,
+  Container: containerId,
+  Host: host,
+  ID: trunc ? containerId.slice(0, 12) : containerId,
+  MemPerc: `${(usage.memoryLimit && (100 * usage.memory) / usage.memoryLimit).toFixed(2)}%`,
+  MemUsage: `${formatMemory(usage.memory)} / ${formatMemory(usage.memoryLimit)}`,
+  Name: container,
+  NetIO: `${formatSize(usage.received)} / ${formatSize(usage.sent)}`,
+  PIDs: `${usage.pids}`,
 })

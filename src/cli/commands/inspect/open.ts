@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process'
-import { X509Certificate } from 'node:crypto'
+import { generateKeyPairSync, randomBytes, X509Certificate } from 'node:crypto'
+import { isIP } from 'node:net'
 import { renderANSI } from 'uqr'
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
 import { resolveEngineAddress } from '../../../connect/engine/connect.ts'
@@ -7,13 +8,14 @@ import { findHostNode } from '../../../connect/nodes/find-host.ts'
 import { findNodes, selectRunningNode } from '../../../connect/nodes/nodes.ts'
 import { refuseOldNode } from '../../../connect/nodes/refuse-old-hosts.ts'
 import { openLinks } from '../../../dashboard/links.ts'
-import { serveDashboard } from '../../../dashboard/server/serve-dashboard.ts'
+import { type DashboardOptions, serveDashboard } from '../../../dashboard/server/serve-dashboard.ts'
 import { CommandError } from '../../../lib/command-error.ts'
+import { isLoopback, splitHostPort } from '../../../lib/net.ts'
 import { untilAborted } from '../../../lib/time.ts'
+import { createSelfSignedPem } from '../../../lib/x509.ts'
 import { toRiskPrefixes } from '../../../operations/hosts/report-risks.ts'
 import { findInstalledFile } from '../../../operations/installed-files.ts'
 import { defineCommand, nodeOption, option } from '../../command.ts'
-import { parseListenAddress } from '../../options/listen-address.ts'
 
 type OpenCommandOptions = { node?: string; control?: boolean; listen?: string; browser: boolean }
 
@@ -117,4 +119,35 @@ const startBrowser = (url: string, env: NodeJS.ProcessEnv): void => {
   spawn(program, [url], { env, stdio: 'ignore', detached: true })
     .on('error', () => {})
     .unref()
+}
+
+/** Parses `--listen`. Any address other than loopback gets a self-signed certificate. */
+export const parseListenAddress = (
+  listen = '0',
+): Pick<DashboardOptions, 'listenAddress' | 'certificate'> => {
+  const address = /^\d+$/.test(listen)
+    ? `127.0.0.1:${listen}`
+    : listen.replace(/^localhost\b/, '127.0.0.1')
+  const listenAddress = isIP(address) ? { host: address, port: 0 } : splitHostPort(address)
+  if (
+    !isIP(listenAddress.host) ||
+    /^[0.:]+$/.test(listenAddress.host) ||
+    !(listenAddress.port <= 65_535)
+  ) {
+    throw new CommandError(
+      'usage',
+      `--listen ${listen}: expected a port, one IP address of this machine, or both`,
+      {
+        hint: 'for example: --listen 192.168.1.20:7443',
+      },
+    )
+  }
+  if (isLoopback(listenAddress.host)) return { listenAddress }
+  // Browsers do not accept Ed25519, and some reject a serial number they have seen with another
+  // key.
+  const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
+  return {
+    listenAddress,
+    certificate: createSelfSignedPem(privateKey, 'serfnode', Buffer.from([1, ...randomBytes(15)])),
+  }
 }

@@ -1,5 +1,4 @@
 import { readdirSync, readFileSync, type Stats, statSync } from 'node:fs'
-import { parseMountTable } from './mount-table.ts'
 import { scanPath } from './scan-path.ts'
 
 const isOpen = ({ mode, uid }: Stats): boolean => uid !== 0 || (mode & 0o077) !== 0
@@ -28,3 +27,19 @@ export function* runProbe(args: readonly string[]): Generator<string> {
     if (subject !== undefined) yield JSON.stringify(ACTIONS[action]?.(subject))
   }
 }
+
+/**
+ * What a process has mounted at each of its mount points, from its /proc/PID/mountinfo: the device and
+ * the path on that device, such as `8:1 /srv/shop/data`. The path follows a rename, and ends in
+ * `//deleted` after a removal, so it tells a folder from one that has taken its name.
+ */
+export const parseMountTable = (mountinfo: string): Record<string, string> =>
+  Object.fromEntries(
+    mountinfo.split('\n').flatMap((line) => {
+      const [, , device, root, mountPoint] = line.split(' ').map(decodeOctal)
+      return mountPoint === undefined ? [] : [[mountPoint, `${device} ${root}`]]
+    }),
+  )
+
+const decodeOctal = (field: string): string =>
+  field.replace(/\\([0-7]{3})/g, (_, code) => String.fromCharCode(Number.parseInt(code, 8)))

@@ -1,6 +1,6 @@
 // Checks the top-level `networks` for what Docker or the cluster would refuse only later.
 import { contains, ipFamily, isAddress, isCidr, overlaps, prefixLength } from '../../../lib/ip.ts'
-import { IPV4_PREFIX_LIMITS } from '../../service/network-layout.ts'
+import { IPV4_PREFIX_LIMITS } from '../../service/networking.ts'
 import type { ComposeNetwork, ComposeProject, SubnetPoolSetting } from '../model.ts'
 import { type Finding, findIf, under } from '../parse/context.ts'
 import { canSpanHosts, type ExistingNetworks, engineDriver } from './network-definition.ts'
