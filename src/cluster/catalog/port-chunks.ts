@@ -2,6 +2,7 @@
 // not fit into its tags. The ports are range-encoded: see port-ranges.ts.
 
 import * as v from 'valibot'
+import { parseJsonAs } from '../../lib/json-schemas.ts'
 import { digestPorts } from './more-ports.ts'
 import type { Ports } from './node-info.ts'
 import { advertisablePorts, encodeRanges, MAX_PORTS_BYTES } from './port-ranges.ts'
@@ -49,10 +50,9 @@ export const encodePortChunk = (
 /** Parses an untrusted answer. Returns undefined unless it continues at the offset `from`. */
 export const parsePortChunk = (answer: Uint8Array, from: number): PortChunk | undefined => {
   if (answer.length > MAX_ANSWER_BYTES) return undefined
-  const json = Buffer.from(answer).toString()
-  const result = v.safeParse(v.pipe(v.string(), v.parseJson(), ChunkSchema), json)
-  if (!result.success) return undefined
-  const { code, next } = result.output
+  const chunk = parseJsonAs(ChunkSchema, Buffer.from(answer).toString())
+  if (!chunk) return undefined
+  const { code, next } = chunk
   if (next === undefined) return { code }
   return code.length >= MIN_CHUNK_LENGTH && next === from + code.length ? { code, next } : undefined
 }

@@ -1,5 +1,6 @@
 import { isIPv6 } from 'node:net'
 import * as v from 'valibot'
+import { parseJsonAs } from '../../lib/json-schemas.ts'
 import { joinHostPort } from '../../lib/net.ts'
 
 /** The parts of Serf's configuration that differ between nodes. */
@@ -60,10 +61,8 @@ export const wildcardAddress = (serf_ip: string): string => (isIPv6(serf_ip) ? '
 /** Renders a keyring file in Serf's format, the primary key first. */
 export const renderKeyring = (keys: readonly string[]): string => `${JSON.stringify(keys)}\n`
 
-const KeyringFileSchema = v.pipe(v.string(), v.parseJson(), v.array(v.string()), v.nonEmpty())
+const KeyringFileSchema = v.pipe(v.array(v.string()), v.nonEmpty())
 
 /** Returns undefined if the keyring file is missing or invalid, as it is while Serf writes it. */
-export const parseKeyring = (text: string | undefined): string[] | undefined => {
-  const result = v.safeParse(KeyringFileSchema, text)
-  return result.success ? result.output : undefined
-}
+export const parseKeyring = (text: string | undefined): string[] | undefined =>
+  parseJsonAs(KeyringFileSchema, text)

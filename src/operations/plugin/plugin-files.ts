@@ -8,6 +8,7 @@ import { getConfigFolders } from '../../drivers/docker/endpoint/resolve.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { embedScript } from '../../lib/embed-script.ts'
 import { readFileIfExists, writeDurable } from '../../lib/files.ts'
+import { parseJsonAs } from '../../lib/json-schemas.ts'
 import { shellQuote } from '../../lib/strings.ts'
 
 export type PluginName = 'serfnode' | 'compose'
@@ -20,11 +21,7 @@ const MAX_SCRIPT_BYTES = 16_384
 /** Docker searches it before the folders that packages install into. */
 const SYSTEM_FOLDER = '/usr/local/lib/docker/cli-plugins'
 
-const ConfigSchema = v.pipe(
-  v.string(),
-  v.parseJson(),
-  v.object({ cliPluginsExtraDirs: v.array(v.string()) }),
-)
+const ConfigSchema = v.object({ cliPluginsExtraDirs: v.array(v.string()) })
 
 /** Where to install, and the folders that Docker searches before that one. */
 type PluginFolders = { target: string; earlier: readonly string[] }
@@ -95,9 +92,9 @@ export const findPluginFolders = async (
   env: NodeJS.ProcessEnv,
 ): Promise<PluginFolders> => {
   const { config } = getConfigFolders(env)
-  const parsed = v.safeParse(ConfigSchema, await readFileIfExists(join(config, 'config.json')))
+  const parsed = parseJsonAs(ConfigSchema, await readFileIfExists(join(config, 'config.json')))
   const own = join(config, 'cli-plugins')
-  const folders = [...(parsed.success ? parsed.output.cliPluginsExtraDirs : []), own, SYSTEM_FOLDER]
+  const folders = [...(parsed?.cliPluginsExtraDirs ?? []), own, SYSTEM_FOLDER]
   const target = system ? SYSTEM_FOLDER : own
   return { target, earlier: folders.slice(0, folders.indexOf(target)) }
 }

@@ -6,7 +6,7 @@ import * as v from 'valibot'
 import type { ContainerCreate, ContainerSummary } from '../../drivers/docker/container-types.ts'
 import { forwardingHelperConfig } from '../../drivers/docker/helpers/helper-config.ts'
 import { stableHash } from '../../lib/hash.ts'
-import { IntegerSchema } from '../../lib/json-schemas.ts'
+import { IntegerSchema, parseJsonAs } from '../../lib/json-schemas.ts'
 import { fixedPort } from '../../spec/service/host-ports.ts'
 import { PublishedPortSchema } from '../../spec/service/networking.ts'
 import { LABEL } from '../labels.ts'
@@ -62,13 +62,11 @@ export const forwarderContainer = (forwarder: PortForwarder, image: string): Con
   })
 }
 
-const ForwarderLabelSchema = v.pipe(v.string(), v.parseJson(), ForwarderSchema)
-
 export const findForwarders = (containers: readonly ContainerSummary[]): ObservedForwarder[] =>
   containers.flatMap((container) => {
     if (container.Labels[LABEL.helper] !== 'ports') return []
-    const parsed = v.safeParse(ForwarderLabelSchema, container.Labels[LABEL.ports])
-    return parsed.success ? { ...parsed.output, container } : []
+    const forwarder = parseJsonAs(ForwarderSchema, container.Labels[LABEL.ports])
+    return forwarder ? { ...forwarder, container } : []
   })
 
 export const isRunning = ({ container }: ObservedForwarder): boolean =>

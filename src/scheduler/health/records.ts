@@ -3,14 +3,16 @@ import * as v from 'valibot'
 import { dictionary, FiniteNumberSchema, StringListSchema } from '../../lib/json-schemas.ts'
 
 /** The host's engine does not answer, so the host is degraded. */
-export type EngineFault = {
+const EngineFaultSchema = v.object({
   /** The first error. */
-  reason: string
+  reason: v.string(),
   /** It has gone on for so long that nothing should wait for its end. */
-  isLasting: boolean
+  isLasting: v.boolean(),
   /** The keys of the replicas that ran, and no longer answer on their ports. */
-  silent: readonly string[]
-}
+  silent: StringListSchema,
+})
+
+export type EngineFault = v.InferOutput<typeof EngineFaultSchema>
 
 export type HostHealthFacts = {
   engineFault?: EngineFault
@@ -23,39 +25,28 @@ export type HostHealthFacts = {
 }
 
 /** The host could not create or start a replica of a service, for a reason of its own. */
-export type Rejection = {
+const RejectionSchema = v.object({
   /** It holds for this version and `serviceRevision` only. */
-  version: string
-  revision: number
+  version: v.string(),
+  revision: FiniteNumberSchema,
   /** A `HostFault`. */
-  fault: string
-  reason: string
+  fault: v.string(),
+  reason: v.string(),
   /** Unix ms. */
-  at: number
+  at: FiniteNumberSchema,
   /** The host's facts have shown the fault, so they also show when it is over. */
-  isObservable: boolean
-}
+  isObservable: v.boolean(),
+})
+
+export type Rejection = v.InferOutput<typeof RejectionSchema>
 
 /** By service key. */
 export type Rejections = Readonly<Record<string, Rejection>>
 
 export const STORED_HEALTH_ENTRIES = {
-  engineFault: v.optional(
-    v.object({ reason: v.string(), isLasting: v.boolean(), silent: StringListSchema }),
-  ),
+  engineFault: v.optional(EngineFaultSchema),
   diskWarnings: v.optional(StringListSchema),
   overload: v.optional(v.string()),
   unreachedHosts: v.optional(StringListSchema),
-  rejections: v.optional(
-    dictionary(
-      v.object({
-        version: v.string(),
-        revision: FiniteNumberSchema,
-        fault: v.string(),
-        reason: v.string(),
-        at: FiniteNumberSchema,
-        isObservable: v.boolean(),
-      }),
-    ),
-  ),
+  rejections: v.optional(dictionary(RejectionSchema)),
 }

@@ -19,7 +19,6 @@ type SecretWatcherOptions = Pick<CatchUpOptions, 'ask'> & {
   onProblem(problem: Advice | undefined): void
   log: Logger
   signal: AbortSignal
-  now?: () => number
 }
 
 export const LEFT_BEHIND_MESSAGE = formatAdvice({
@@ -50,7 +49,7 @@ const REFUSAL_TTL_MS = 120_000
 const IDLE_MS = 24 * 3_600_000
 
 export const createSecretWatcher = (options: SecretWatcherOptions) => {
-  const { store, ask, log, signal, now = monotonicNow } = options
+  const { store, ask, log, signal } = options
   const wake = createWaker()
   let refusal: { address: PeerAddress; secret: Buffer; at: number } | undefined
   let acceptedAt: number | undefined
@@ -58,12 +57,12 @@ export const createSecretWatcher = (options: SecretWatcherOptions) => {
   let reported: Advice | undefined
 
   const currentRefusal = () =>
-    refusal?.secret.equals(store().current().secret) && now() - refusal.at < REFUSAL_TTL_MS
+    refusal?.secret.equals(store().current().secret) && monotonicNow() - refusal.at < REFUSAL_TTL_MS
       ? refusal
       : undefined
 
   const adoptFromNeighbour = async (): Promise<void> => {
-    neighboursDueAt = now() + NEIGHBOUR_INTERVAL_MS
+    neighboursDueAt = monotonicNow() + NEIGHBOUR_INTERVAL_MS
     const successor = findSuccessor(store().current().secret, await options.neighbours())
     if (successor) await store().update((state) => ({ next: adoptSecret(state, successor) }))
   }
@@ -74,14 +73,15 @@ export const createSecretWatcher = (options: SecretWatcherOptions) => {
       ask,
       random: Math.random,
     })
-    if (currentRefusal() && now() >= neighboursDueAt) await adoptFromNeighbour()
+    if (currentRefusal() && monotonicNow() >= neighboursDueAt) await adoptFromNeighbour()
   }
 
   /** `tried` is the refusal from before the last attempt to catch up. */
   const findProblem = (tried: typeof refusal): Advice | undefined => {
-    acceptedAt = store().current().accepted && (acceptedAt ?? now())
+    acceptedAt = store().current().accepted && (acceptedAt ?? monotonicNow())
     if (tried && currentRefusal()) return LEFT_BEHIND
-    const isInterrupted = acceptedAt !== undefined && now() - acceptedAt > INTERRUPTED_AFTER_MS
+    const isInterrupted =
+      acceptedAt !== undefined && monotonicNow() - acceptedAt > INTERRUPTED_AFTER_MS
     return isInterrupted ? INTERRUPTED : undefined
   }
 
@@ -91,7 +91,7 @@ export const createSecretWatcher = (options: SecretWatcherOptions) => {
     /** Call it when the node at `address` says that this node's secret was replaced. */
     onRetired: (address: PeerAddress): void => {
       const isNews = currentRefusal() === undefined
-      refusal = { address, secret: store().current().secret, at: now() }
+      refusal = { address, secret: store().current().secret, at: monotonicNow() }
       if (isNews) wake.now()
     },
     /** Runs until the signal aborts. */

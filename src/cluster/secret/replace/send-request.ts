@@ -1,5 +1,5 @@
-import * as v from 'valibot'
 import { describeError } from '../../../lib/errors.ts'
+import { parseJsonAs } from '../../../lib/json-schemas.ts'
 import type { Logger } from '../../../lib/log.ts'
 import type { PeerAddress, PeerClient } from '../../rpc/peer-client.ts'
 import { type SecretReply, SecretReplySchema, type SecretRequest } from './messages.ts'
@@ -9,8 +9,6 @@ export type SurveyAnswer = SecretReply | 'outdated' | 'silent'
 
 export const SECRET_PATH = '/v1/keys/secret'
 export const MAX_MESSAGE_BYTES = 1024 * 1024
-
-const ReplySchema = v.pipe(v.string(), v.parseJson(), SecretReplySchema)
 
 /** Sends a request over the peer channel. Never rejects. */
 export const sendSecretRequest = async (
@@ -28,9 +26,7 @@ export const sendSecretRequest = async (
       signal,
     })
     if (status === 404) return 'outdated'
-    // The parser's issues are dropped, because they may quote a secret.
-    const reply = v.safeParse(ReplySchema, body.toString('utf8'))
-    return status === 200 && reply.success ? reply.output : 'silent'
+    return (status === 200 && parseJsonAs(SecretReplySchema, body.toString('utf8'))) || 'silent'
   } catch (error) {
     // Debug level only, because members that are away are asked too.
     log.debug({ ...address, error: describeError(error) }, 'no answer about the secret')

@@ -3,6 +3,7 @@
 import * as v from 'valibot'
 import { STATE_DIR } from '../../../cluster/secret/secret-file.ts'
 import { syncFolder } from '../../../lib/files.ts'
+import { parseJsonAs } from '../../../lib/json-schemas.ts'
 import { readStateFile, salvageWhole, writeStateFile } from '../../../lib/state-file.ts'
 import { Ipv4RangeSchema, Ipv4Schema } from './helper.ts'
 
@@ -38,8 +39,7 @@ export const formatAddressChoice = (choice: AddressChoice | undefined): string =
 
 /** Whether the content of the file is a choice of the user. */
 export const isUserChoice = (text: string | undefined): boolean => {
-  const result = v.safeParse(v.pipe(v.string(), v.parseJson(), ChoiceFileSchema), text)
-  const choice = result.success ? result.output.choice : null
+  const choice = parseJsonAs(ChoiceFileSchema, text)?.choice ?? null
   return choice !== null && !choice.isByTrial
 }
 
@@ -72,5 +72,4 @@ export const formatAddressInputs = (
 ): string | undefined => (choice || clusterBind ? JSON.stringify([choice, clusterBind]) : undefined)
 
 export const hasClusterBind = (addressInputs: string | undefined): boolean =>
-  v.safeParse(v.pipe(v.string(), v.parseJson(), v.tuple([v.unknown(), v.string()])), addressInputs)
-    .success
+  parseJsonAs(v.tuple([v.unknown(), v.string()]), addressInputs) !== undefined
