@@ -122,10 +122,14 @@ describe('a command with --node', () => {
     assert.match(single.stderr, /query node db-1: db has no container now/)
   })
 
-  test('follows a child across restarts', async () => {
-    const lines = remote.stubs.lines
+  test('follows a child across its restarts, and waits for its node', async () => {
+    const [lines, peer] = [remote.stubs.lines, local.stubs.peer]
     const stop = new AbortController()
-    let starts = 0
+    let [starts, refusals] = [0, 0]
+    local.stubs.peer = (...request) =>
+      starts === 2 && refusals++ < 2
+        ? Promise.reject(new PeerError('peer-timeout', 'no answer'))
+        : peer(...request)
     remote.stubs.lines = async function* (_follow, signal) {
       starts++
       // A restarted container still has its earlier log.
@@ -146,9 +150,11 @@ describe('a command with --node', () => {
     })
     await eventually(() => assert.match(output, /third/))
     stop.abort()
-    assert.equal((await running).code, 130)
+    const { code, stdout, stderr } = await running
     remote.stubs.lines = lines
-    assert.equal(output.replace(/.*\| /gm, ''), 'first\nsecond\nthird\n')
+    local.stubs.peer = peer
+    assert.deepEqual([code, stdout], [130, 'first\nsecond\nthird\n'])
+    assert.match(stderr, /^warning: the logs of db-1 pause: .*no answer\n$/)
   })
 
   test('reads whole logs before printing, because a stalled reader is disconnected', async () => {
@@ -166,9 +172,13 @@ describe('a command with --node', () => {
     }
     const doneAtOutput: number[] = []
     const onOutput = () => doneAtOutput.push(done)
-    const { code } = await serfnode(['logs', '--node', 'db-1'], { inNode: true, runDir, onOutput })
+    const { code, stdout } = await serfnode(['logs', '--node', 'db-1'], {
+      inNode: true,
+      runDir,
+      onOutput,
+    })
     remote.stubs.lines = lines
-    assert.deepEqual([code, doneAtOutput.length, doneAtOutput[0]], [0, 300, 3])
+    assert.deepEqual([code, stdout.trim().split('\n').length, doneAtOutput[0]], [0, 300, 3])
   })
 
   test('runs in a local container of that name if no member has it', async () => {

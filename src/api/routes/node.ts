@@ -23,7 +23,7 @@ const LOG_PARAMS = {
   },
   follow: {
     pattern: /^(1|true|0|false)?$/,
-    description: 'Keep the connection open and send new lines.',
+    description: 'Keep the connection open and send new lines, also across restarts and updates.',
   },
 }
 const LOG_FORMATS: ApiRoute['produces'] = {

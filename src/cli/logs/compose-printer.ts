@@ -1,8 +1,8 @@
 import { printable } from '../../lib/terminal/printable.ts'
-import { restyle, type Style, warn } from '../../lib/terminal/screen.ts'
+import { restyle, type Screen, type Style, warn } from '../../lib/terminal/screen.ts'
 import type { ProjectContainer } from '../../operations/containers/project-containers.ts'
 import { createProgramLineFormatter } from '../../operations/logs/program-line.ts'
-import type { LogSink } from '../../operations/logs/read-logs.ts'
+import type { LogSink, SourcedLine } from '../../runtime/logs/read-logs.ts'
 import type { CommandContext } from '../command.ts'
 import { type LogStyle, PREFIX_STYLES, unreadableWarning } from './log-style.ts'
 
@@ -28,6 +28,13 @@ export const createComposeLogPrinter = (
   const looks = new Map<string, { style: Style | undefined; format(text: string): string }>()
   const warned = new Set<string>()
   let width = 0
+  const render = ({ source, time, text }: SourcedLine<Source>, screen: Screen): string => {
+    const name = shortName(source)
+    const look = looks.get(name)
+    const prefix = logPrefix ? screen.paint(look?.style, `${name.padEnd(width)} | `) : ''
+    const shown = (out.isTty || screen.isTty) && look ? look.format(text) : text
+    return `${prefix}${timestamps && time ? `${time} ` : ''}${shown}`
+  }
   return {
     announce(source) {
       const name = shortName(source)
@@ -38,13 +45,12 @@ export const createComposeLogPrinter = (
         format: createProgramLineFormatter(out.colours),
       })
     },
-    print({ source, stream, time, text }) {
-      const screen = keepsStreams && stream === 'stderr' ? err : out
-      const name = shortName(source)
-      const look = looks.get(name)
-      const prefix = logPrefix ? screen.paint(look?.style, `${name.padEnd(width)} | `) : ''
-      const shown = (out.isTty || screen.isTty) && look ? look.format(text) : text
-      screen.print(`${prefix}${timestamps && time ? `${time} ` : ''}${shown}`)
+    print(lines) {
+      if (!keepsStreams) return out.print(lines.map((line) => render(line, out)).join('\n'))
+      for (const line of lines) {
+        const screen = line.stream === 'stderr' ? err : out
+        screen.print(render(line, screen))
+      }
     },
     unreadable(source) {
       const name = shortName(source)

@@ -4,6 +4,7 @@ import { namePreviousLog } from '../../operations/logs/previous-labels.ts'
 import type { HostedLog } from '../../operations/logs/previous-logs.ts'
 import { warnOfLogGaps } from '../../operations/logs/print-selection.ts'
 import { toPreviousSource } from '../../operations/logs/sources.ts'
+import { withSource } from '../../runtime/logs/read-logs.ts'
 import type { LogStyle } from './log-style.ts'
 import { createLogPrinter } from './printer.ts'
 
@@ -24,6 +25,6 @@ export const printPreviousLogs = (
     warnOfLogGaps(log, screens)
     const source = toPreviousSource(log)
     printer.announce(source)
-    for (const line of log.lines) printer.print({ ...line, source })
+    if (log.lines.length > 0) void printer.print(withSource(log.lines, source))
   }
 }

@@ -1,15 +1,12 @@
-import type { ContainerLogLine } from '../../drivers/docker/log-lines.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import { restyle, type Screen, type Style, warn } from '../../lib/terminal/screen.ts'
 import { truncateMiddle } from '../../lib/terminal/text-width.ts'
 import { renderAgentLine } from '../../operations/logs/agent-line.ts'
 import type { HostedLog } from '../../operations/logs/previous-logs.ts'
 import { createProgramLineFormatter } from '../../operations/logs/program-line.ts'
-import type { LogSink } from '../../operations/logs/read-logs.ts'
 import type { LogSource } from '../../operations/logs/sources.ts'
+import type { LogSink, SourcedLine } from '../../runtime/logs/read-logs.ts'
 import { type LogStyle, PREFIX_STYLES, unreadableWarning } from './log-style.ts'
-
-export type SourcedLogLine = ContainerLogLine & { source: LogSource }
 
 const sourceName = ({ node, machine = node, child }: LogSource): string =>
   child === undefined ? machine : `${machine}/${child}`
@@ -17,6 +14,12 @@ const sourceName = ({ node, machine = node, child }: LogSource): string =>
 const toPreviousField = (log: HostedLog): object => {
   const { id, host, release, release_name, hook, created, ended, exit_code, ending, failed } = log
   return { id, host, release, release_name, hook, created, ended, exit_code, ending, failed }
+}
+
+const toJson = ({ source, stream, time, text: line }: SourcedLine<LogSource>): string => {
+  const { node, child, previous } = source
+  const record = { node, child, stream, time, line }
+  return JSON.stringify(previous ? { ...record, previous: toPreviousField(previous) } : record)
 }
 
 /** Prints log lines, prefixed with their source unless there is only a single container. */
@@ -28,7 +31,25 @@ export const createLogPrinter = (
   const out = color ? screens.out : restyle(screens.out, { colours: false })
   const styles = new Map<string, Style | undefined>()
   const formatters = new Map<string, (line: string) => string>()
+  /** Computed once for all lines of a source, until the width changes. */
+  const looks = new Map<LogSource, { prefix: string; format(text: string): string }>()
   let width = 0
+
+  const addLook = (source: LogSource) => {
+    const name = sourceName(source)
+    const padded = `${truncateMiddle(printable(name), width).padEnd(width)} | `
+    const format = formatters.get(name) ?? createProgramLineFormatter(out.colours)
+    formatters.set(name, format)
+    const prefix = isSingleSource || !logPrefix ? '' : out.paint(styles.get(name), padded)
+    return looks.set(source, { prefix, format }).get(source)!
+  }
+
+  const toText = ({ source, time, text }: SourcedLine<LogSource>): string => {
+    const { prefix, format } = looks.get(source) ?? addLook(source)
+    const rendered = source.child === undefined ? renderAgentLine(text, out) : format(text)
+    return `${prefix}${timestamps && time ? `${time} ` : ''}${rendered}`
+  }
+
   return {
     /** Widens the prefix to the longest name so far, up to a third of the terminal. */
     announce(source: LogSource): void {
@@ -36,30 +57,9 @@ export const createLogPrinter = (
       const maxWidth = out.columns === undefined ? name.length : Math.floor(out.columns / 3)
       width = Math.max(width, Math.min(maxWidth, name.length))
       if (!styles.has(name)) styles.set(name, PREFIX_STYLES[styles.size % PREFIX_STYLES.length])
+      looks.clear()
     },
-    unreadable(source: LogSource): void {
-      warn(screens.err, unreadableWarning(sourceName(source)))
-    },
-    print({ source, stream, time, text }: SourcedLogLine): void {
-      const { node, child, previous } = source
-      if (json) {
-        const record = { node, ...(child !== undefined && { child }), stream, time, line: text }
-        out.print(JSON.stringify({ ...record, previous: previous && toPreviousField(previous) }))
-        return
-      }
-      const name = sourceName(source)
-      const prefix =
-        isSingleSource || !logPrefix
-          ? ''
-          : out.paint(
-              styles.get(name),
-              `${truncateMiddle(printable(name), width).padEnd(width)} | `,
-            )
-      const stamp = timestamps && time ? `${time} ` : ''
-      const format = formatters.get(name) ?? createProgramLineFormatter(out.colours)
-      formatters.set(name, format)
-      const rendered = child === undefined ? renderAgentLine(text, out) : format(text)
-      out.print(`${prefix}${stamp}${rendered}`)
-    },
+    unreadable: (source) => warn(screens.err, unreadableWarning(sourceName(source))),
+    print: (lines) => out.print(lines.map(json ? toJson : toText).join('\n')),
   }
 }

@@ -1,5 +1,5 @@
 import { InvalidArgumentError, type Option } from 'commander'
-import type { LogRange } from '../../operations/logs/read-logs.ts'
+import type { LogRange } from '../../runtime/logs/read-logs.ts'
 import { parseDuration } from '../../spec/units.ts'
 import { option } from '../command.ts'
 

@@ -47,11 +47,17 @@ export const createLineSplitter = () => {
   }
 }
 
-/** The lines of a container's output, including an unterminated last one. */
+/** The lines of a container's output as they arrive, including an unterminated last one. */
+export async function* logLineBatches(
+  chunks: AsyncIterable<OutputChunk>,
+): AsyncGenerator<ContainerLogLine[], void, undefined> {
+  const splitter = createLineSplitter()
+  for await (const { stream, data } of chunks) yield splitter.push(stream, data)
+  yield splitter.end()
+}
+
 export async function* logLines(
   chunks: AsyncIterable<OutputChunk>,
 ): AsyncGenerator<ContainerLogLine, void, undefined> {
-  const splitter = createLineSplitter()
-  for await (const { stream, data } of chunks) yield* splitter.push(stream, data)
-  yield* splitter.end()
+  for await (const lines of logLineBatches(chunks)) yield* lines
 }

@@ -5,12 +5,12 @@ import { createHostClient, type HostClient } from '../../connect/api/host-client
 import { deferred } from '../../lib/async.ts'
 import { restyle } from '../../lib/terminal/screen.ts'
 import { LABEL } from '../../runtime/labels.ts'
+import type { LogSink } from '../../runtime/logs/read-logs.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { ProjectContainer } from '../containers/project-containers.ts'
 import type { OperationContext } from '../context.ts'
 import { killProjectServices, stopProjectServices } from '../down/stop-services.ts'
 import { followProjectLogs } from '../logs/follow-project.ts'
-import type { LogSink } from '../logs/read-logs.ts'
 import { printUrls } from '../routes/confirm-urls.ts'
 import { interceptSignals } from '../streams/intercept-signals.ts'
 import type { UpOptions } from '../up/request.ts'
@@ -156,8 +156,9 @@ const createSink = (
   }
   return {
     announce: (source) => isPrinted(source) && printer.announce(source),
-    print: (line) => isPrinted(line.source) && printer.print(line),
-    unreadable: (source) => isPrinted(source) && printer.unreadable(source),
+    // A follower prints the lines of one container at a time.
+    print: (lines) => (isPrinted(lines[0]!.source) ? printer.print(lines) : undefined),
+    unreadable: (source, error) => isPrinted(source) && printer.unreadable(source, error),
     exited: (source, code) => {
       if (watched.includes(source.service)) queue = queue.then(() => passExit(source, code))
     },

@@ -5,13 +5,13 @@ import { connectEnginesFromAnyMember } from '../../connect/nodes/gateway.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { describeError } from '../../lib/errors.ts'
 import { warn } from '../../lib/terminal/screen.ts'
+import { createLogFollower } from '../../runtime/logs/follower.ts'
+import { type LogRange, type LogSink, printLogs } from '../../runtime/logs/read-logs.ts'
 import { parseRouteUrl, toWildcard } from '../../spec/ingress/route-url.ts'
 import { INGRESS_PROJECT } from '../../spec/ingress/system-project.ts'
 import type { ProjectContainer } from '../containers/project-containers.ts'
 import { listEngineContainers, listProjectContainers } from '../containers/project-containers.ts'
 import type { OperationContext } from '../context.ts'
-import { createLogFollower } from './follower.ts'
-import { type LogRange, type LogSink, printLogs } from './read-logs.ts'
 
 /** HAProxy writes `-` for a value that it lacks. */
 const OptionalText = v.pipe(
@@ -99,12 +99,14 @@ export const readAccessLog = async (
     announce: () => {},
     unreadable: ({ host }) =>
       warn(context.err, `the logging driver of ${host} keeps nothing that can be read`),
-    print: ({ source: { containerId, host }, time, text }) => {
-      positions.set(containerId, time)
-      const line = time > (after.get(containerId) ?? '') && parseAccessLine(text)
-      if (!line || !matches(line.name)) return
-      count++
-      take({ time, host, ...line })
+    print: (lines) => {
+      for (const { source, time, text } of lines) {
+        positions.set(source.containerId, time)
+        const line = time > (after.get(source.containerId) ?? '') && parseAccessLine(text)
+        if (!line || !matches(line.name)) continue
+        count++
+        take({ time, host: source.host, ...line })
+      }
     },
   })
 

@@ -11,6 +11,7 @@ import type { Docker } from '../../drivers/docker/client.ts'
 import { describeError } from '../../lib/errors.ts'
 import { toServiceKey } from '../../lib/replica-key.ts'
 import { warn } from '../../lib/terminal/screen.ts'
+import type { LogRange } from '../../runtime/logs/read-logs.ts'
 import {
   type PreviousLog,
   type PreviousLogQuery,
@@ -18,7 +19,6 @@ import {
 } from '../../spec/task/previous-log.ts'
 import { type ReleaseReference, releaseName } from '../../views/text/release-id.ts'
 import type { OperationContext } from '../context.ts'
-import type { LogRange } from './read-logs.ts'
 
 const TIMEOUT_MS = 60_000
 

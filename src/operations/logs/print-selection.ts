@@ -1,13 +1,17 @@
 import { createMemberClient } from '../../connect/api/agent-client.ts'
+import { describeError } from '../../lib/errors.ts'
 import { warn } from '../../lib/terminal/screen.ts'
+import { untilAborted } from '../../lib/time.ts'
+import { createLogFollower, type LogEngine } from '../../runtime/logs/follower.ts'
+import { type LogRange, type LogSink, printLogs } from '../../runtime/logs/read-logs.ts'
 import { displayName } from '../../views/text/machines.ts'
 import type { OperationContext } from '../context.ts'
 import { fetchMachines } from '../inspect/fetch-machines.ts'
-import { createLogFollower, type LogEngine } from './follower.ts'
+import { followHostLogs } from './follow-project.ts'
 import { listLogGaps, namePreviousLog } from './previous-labels.ts'
 import type { HostedLog } from './previous-logs.ts'
-import { type LogRange, type LogSink, printLogs } from './read-logs.ts'
 import { printRemoteLogs } from './remote-logs.ts'
+import type { SelectedServices } from './service-logs.ts'
 import { type LogSource, toPreviousSource } from './sources.ts'
 
 /** Without `child`, the member's own log and those of all its children. */
@@ -16,7 +20,9 @@ export type MemberLog = { id: string; name: string; child: string | undefined }
 export type LogSelection = {
   /** A single child was named, so its lines need no prefix. */
   isOneChild: boolean
-  engines: readonly LogEngine<LogSource>[]
+  /** What is selected on this engine, besides `services`. */
+  local?: LogEngine<LogSource> | undefined
+  services?: SelectedServices | undefined
   members: readonly MemberLog[]
   readPrevious?: ((range: LogRange) => Promise<HostedLog[]>) | undefined
 }
@@ -37,16 +43,17 @@ export const warnOfLogGaps = (log: HostedLog, { err }: Pick<OperationContext, 'e
 }
 
 const printFromEngines: SelectionPrinter = async (
-  { engines, readPrevious },
+  { local, services, readPrevious },
   { follow, ...range },
   sink,
   context,
 ) => {
   const { signal } = context
-  const findAll = async ({ docker, find }: LogEngine<LogSource>) =>
-    (await find()).map((source) => ({ docker, source }))
   const previous = (await readPrevious?.(range)) ?? []
-  const existing = (await Promise.all(engines.map(findAll))).flat()
+  const existing = [
+    ...(local ? (await local.find()).map((source) => ({ docker: local.docker, source })) : []),
+    ...(services?.existing ?? []),
+  ]
   // A failed container that still exists is read from its engine.
   const gone = previous.filter(
     ({ id, removed }) => removed || !existing.some(({ source }) => source.containerId === id),
@@ -56,9 +63,11 @@ const printFromEngines: SelectionPrinter = async (
   // All prefixes are as wide as the longest, also while following.
   for (const { source } of existing) sink.announce(source)
   await printLogs(follow ? saved : [...saved, ...existing], range, sink, signal)
-  const followEngine = async (engine: LogEngine<LogSource>): Promise<void> =>
+  if (!follow) return
+  const hosts = services && (await followHostLogs(services, range, sink, context))
+  const followLocal = async (engine: LogEngine<LogSource>): Promise<void> =>
     (await createLogFollower(range, sink).follow(engine, signal)).ended
-  if (follow) await Promise.all(engines.map(followEngine))
+  await (local ? followLocal(local) : untilAborted(signal)).finally(() => hosts?.close())
 }
 
 const printFromMembers: SelectionPrinter = async ({ members }, range, sink, context) => {
@@ -66,7 +75,10 @@ const printFromMembers: SelectionPrinter = async ({ members }, range, sink, cont
   const machines = await fetchMachines(context)
   const readMember = ({ id, name, child }: MemberLog): Promise<void> => {
     const source = { node: name, machine: displayName(machines, name), child }
-    const request = { ...source, ...range, signal: context.signal }
+    const onPause = (error: Error): void =>
+      warn(context.err, `the logs of ${source.machine} pause: ${describeError(error)}`)
+    const byName = createMemberClient(context, name)
+    const request = { ...source, ...range, byName, onPause, signal: context.signal }
     return printRemoteLogs(createMemberClient(context, id), request, sink)
   }
   await Promise.all(members.map(readMember))

@@ -6,6 +6,7 @@ const STYLE_SEQUENCE = /\x1b\[([\d;:]*)m/
 const NO_OP_SEQUENCE = /\x1b\[0?K|\x1b\(B/g
 // Control characters, and those that reorder the displayed text.
 const UNSAFE = /[^\P{Cc}\t]|[\p{Cs}\p{Zl}\p{Zp}\u202a-\u202e\u2066-\u2069]/gu
+const PLAIN = /^[\t -~]*$/
 
 /**
  * Formats the lines of one program like `docker logs`: tabs stay, and colours if they are enabled.
@@ -15,6 +16,7 @@ const UNSAFE = /[^\P{Cc}\t]|[\p{Cs}\p{Zl}\p{Zp}\u202a-\u202e\u2066-\u2069]/gu
 export const createProgramLineFormatter = (colours: boolean): ((line: string) => string) => {
   let active: ActiveStyle = NO_STYLE
   return (line) => {
+    if (active.size === 0 && PLAIN.test(line)) return line
     let output = colours ? styleSequence(active) : ''
     for (const [index, part] of line.replace(NO_OP_SEQUENCE, '').split(STYLE_SEQUENCE).entries()) {
       if (index % 2 === 0) output += part.replace(UNSAFE, printable)

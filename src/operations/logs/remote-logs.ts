@@ -1,11 +1,14 @@
 import type { NodeClient } from '../../connect/api/node-client.ts'
-import { hasApiCode } from '../../connect/api/node-error.ts'
-import { createLogCursor } from '../../connect/log-cursor.ts'
-import type { ContainerLogLine } from '../../drivers/docker/log-lines.ts'
+import { hasApiCode, isRefusal, NodeError } from '../../connect/api/node-error.ts'
+import { createLogCursor } from '../../drivers/docker/log-cursor.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { pause } from '../../lib/time.ts'
-import { mergeOrdered, toAsyncIterable } from './merge.ts'
-import type { LogRange, LogSink } from './read-logs.ts'
+import {
+  type LogRange,
+  type LogSink,
+  printLogs,
+  type SourcedLine,
+} from '../../runtime/logs/read-logs.ts'
 import type { LogSource } from './sources.ts'
 
 /** Without `tail`, there are as many lines as the API returns. */
@@ -16,14 +19,17 @@ type RemoteLogsOptions = LogRange & {
   /** Only this child; absent for the node itself and all its children. */
   child?: string | undefined
   follow: boolean
+  /** Reaches the node after its restart too, which gives it another id. */
+  byName: NodeClient
+  /** A followed log is interrupted, and is opened again until that works. */
+  onPause(error: NodeError): void
   signal: AbortSignal
 }
 
 const MAX_LINES = 9_999
-/** A child that has exited may have been restarted. */
 const RETRY_MS = 1_000
 
-type SourcedLogLine = ContainerLogLine & { source: LogSource }
+type SourcedLogLine = SourcedLine<LogSource>
 
 /** Prints the logs of another node. Rejects with CommandError. */
 export const printRemoteLogs = async (
@@ -41,48 +47,56 @@ export const printRemoteLogs = async (
   ]
   for (const source of sources) printer.announce(source)
   const { since = 0, until = Number.POSITIVE_INFINITY } = options
-  const print = (line: SourcedLogLine): void => {
+  const isInPeriod = (line: SourcedLogLine): boolean => {
     const time = Date.parse(line.time) / 1000
-    if (!(time < since || time > until)) printer.print(line)
+    return !(time < since || time > until)
   }
   const limit = Math.min(tail, MAX_LINES)
   if (follow) {
     const printFollowed = async (source: LogSource): Promise<void> => {
-      for await (const line of followLines(remote, source, { tail: limit, signal })) print(line)
+      for await (const line of followLines(remote, source, { ...options, tail: limit }))
+        if (isInPeriod(line)) await printer.print([line])
     }
     await Promise.all(sources.map(printFollowed))
     return
   }
   // Read everything before printing: the remote node disconnects a reader that stalls.
-  const read = async (source: LogSource): Promise<SourcedLogLine[]> => {
+  const read = async (source: LogSource) => {
     const lines: SourcedLogLine[] = []
     try {
       for await (const line of readLines(remote, source, { tail: limit })) lines.push(line)
     } catch (error) {
       if (onlyChild !== undefined || !hasNoContainer(error)) throw error
     }
-    return lines
+    return { source, lines: lines.filter(isInPeriod) }
   }
-  const logs = (await Promise.all(sources.map(read))).map(toAsyncIterable)
-  for await (const line of mergeOrdered(logs, (a, b) => a.time < b.time)) print(line)
+  await printLogs(await Promise.all(sources.map(read)), {}, printer, signal)
 }
 
-/** Follows a log across restarts of its child. */
+/** Follows a log across restarts of its node. */
 async function* followLines(
   remote: NodeClient,
   source: LogSource,
-  { tail, signal }: { tail: number; signal: AbortSignal },
+  { tail, byName, onPause, signal }: RemoteLogsOptions & { tail: number },
 ): AsyncGenerator<SourcedLogLine, void, undefined> {
   const cursor = createLogCursor()
+  let [client, isPaused] = [remote, false]
   for (; !signal.aborted; await pause(RETRY_MS, signal)) {
-    // The log of a restarted container begins with lines that were already printed.
+    // A log that is opened again begins with lines that were already printed.
     const query = { tail: cursor.position() ? MAX_LINES : tail, follow: true }
     const isNew = cursor.resume()
     try {
-      for await (const line of readLines(remote, source, query)) if (isNew(line)) yield line
+      for await (const line of readLines(client, source, query)) {
+        isPaused = false
+        if (isNew(line)) yield line
+      }
     } catch (error) {
-      if (!hasNoContainer(error)) throw error
+      if (hasNoContainer(error)) continue
+      if (!(error instanceof NodeError) || (client === remote && isRefusal(error))) throw error
+      if (!isPaused) onPause(error)
+      isPaused = true
     }
+    client = byName
   }
 }
 

@@ -7,11 +7,12 @@ import { isLocalNode } from '../../connect/nodes/local-node.ts'
 import { findNodes, isOnEngine } from '../../connect/nodes/nodes.ts'
 import { describeError } from '../../lib/errors.ts'
 import { warn } from '../../lib/terminal/screen.ts'
+import type { LogRange } from '../../runtime/logs/read-logs.ts'
+import { listReplicas } from '../containers/replicas.ts'
 import type { OperationContext } from '../context.ts'
 import { type HostedLog, openPreviousLogs } from './previous-logs.ts'
 import type { LogSelection, MemberLog } from './print-selection.ts'
-import type { LogRange } from './read-logs.ts'
-import { openServiceLogs, type ServiceLogs } from './service-logs.ts'
+import { openServiceLogs } from './service-logs.ts'
 import { localLogEngine } from './sources.ts'
 
 const OWN_NODE_TIMEOUT_MS = 10_000
@@ -35,7 +36,7 @@ export const selectLogs = async (
   if (isLocal) return selectByNames(paths, undefined, context)
   if (!context.inNode) return { via: { node, allowsRemoteNode: true } }
   const members = children.map((child) => ({ id: node, name: node, child }))
-  return { isOneChild: names.length === 1, engines: [], members }
+  return { isOneChild: names.length === 1, members }
 }
 
 const selectEngine = async (
@@ -51,7 +52,7 @@ const selectEngine = async (
     )
   return {
     isOneChild: false,
-    engines: [localLogEngine(docker, [undefined])],
+    local: localLogEngine(docker, [undefined]),
     members: [],
     ...(since !== undefined && { readPrevious: (range) => readOwnPrevious(range, context) }),
   }
@@ -87,14 +88,24 @@ const selectByNames = async (
   const docker = await context.docker()
   const local: string[] = []
   const members: MemberLog[] = []
-  let services: ServiceLogs | undefined
+  const names = targets.map((target) => target.split('/')[0])
+  const replicas = listReplicas(docker)
+  const open = async () => openServiceLogs(since, await replicas, context)
+  // If a name may be a service, the hosts are asked while the nodes are identified.
+  const openIfLikely = async () =>
+    (await replicas).some(
+      ({ project, service }) => names.includes(project) || names.includes(service),
+    )
+      ? open()
+      : undefined
+  let [ownNodes, services] = await Promise.all([findNodes(docker, names), openIfLikely()])
   for (const target of targets) {
     const [name = '', child] = target.split('/')
-    if (isOnEngine(await findNodes(docker, [name]), name)) {
+    if (isOnEngine(ownNodes, name)) {
       local.push(target)
       continue
     }
-    services ??= await openServiceLogs(since, context)
+    services ??= await open()
     if (services.selectExisting(target)) continue
     const gateway = await findGateway(context)
     const found = gateway ? await findMembers(gateway, name, context) : []
@@ -105,12 +116,13 @@ const selectByNames = async (
     else if (!context.inNode) return { via: { node: gateway.id } }
     members.push(...found.map(({ id, name }) => ({ id, name, child })))
   }
-  const nodes = local.length > 0 ? [localLogEngine(docker, local)] : []
+  const nodes = local.length > 0 ? localLogEngine(docker, local) : undefined
   // An unknown name fails here, before the others are followed.
-  if (targets.length > 1) await nodes[0]?.find()
+  if (targets.length > 1) await nodes?.find()
   return {
     isOneChild: targets.length === 1 && members.length <= 1 && /\/./.test(targets[0] ?? ''),
-    engines: [...nodes, ...(services?.engines() ?? [])],
+    local: nodes,
+    services: services?.selected(),
     members,
     readPrevious: services?.readPrevious,
   }

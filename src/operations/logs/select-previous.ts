@@ -3,10 +3,10 @@ import { findHost } from '../../connect/nodes/find-host.ts'
 import { connectEnginesFromAnyMember } from '../../connect/nodes/gateway.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { toServiceKey } from '../../lib/replica-key.ts'
+import type { LogRange } from '../../runtime/logs/read-logs.ts'
 import { currentProjectName, matchReplicas } from '../containers/replicas.ts'
 import type { OperationContext } from '../context.ts'
 import { type HostedLog, openPreviousLogs } from './previous-logs.ts'
-import type { LogRange } from './read-logs.ts'
 
 type NamedReplica = { project: string; service: string; number?: number }
 

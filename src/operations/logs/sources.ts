@@ -2,8 +2,8 @@ import { findNodes, resolveNode } from '../../connect/nodes/nodes.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { LABEL } from '../../runtime/labels.ts'
+import type { LogEngine } from '../../runtime/logs/follower.ts'
 import { listReplicas, type ReplicaContainer } from '../containers/replicas.ts'
-import type { LogEngine } from './follower.ts'
 import type { HostedLog } from './previous-logs.ts'
 
 /** A container whose log is read. */

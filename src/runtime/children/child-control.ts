@@ -1,6 +1,7 @@
 import type { Docker } from '../../drivers/docker/client.ts'
 import { type ContainerLogLine, logLines } from '../../drivers/docker/log-lines.ts'
 import { SerfnodeError } from '../../lib/errors.ts'
+import { replicaKeyOfId } from '../../lib/replica-key.ts'
 import type { ChildSettings } from '../../spec/types.ts'
 import { updateContainerFiles } from '../files/container-files.ts'
 import type { FileVolumeDocker } from '../files/file-volume.ts'
@@ -41,7 +42,12 @@ export const createChildControl = ({
     | (FileVolumeDocker &
         Pick<
           Docker,
-          'listContainers' | 'startContainer' | 'stopContainer' | 'restartContainer' | 'logs'
+          | 'listContainers'
+          | 'startContainer'
+          | 'stopContainer'
+          | 'restartContainer'
+          | 'logs'
+          | 'events'
         >)
     | undefined
   /** The id of the node's container. */
@@ -58,9 +64,10 @@ export const createChildControl = ({
       retryable: true,
     })
   }
+  const list = (...labels: string[]) => engine().listContainers({ all: true, labels })
+  const listOfChild = (child: string) => list(`${LABEL.owner}=${owner}`, `${LABEL.child}=${child}`)
   const findContainer = async (child: string) => {
-    const labels = [`${LABEL.owner}=${owner}`, `${LABEL.child}=${child}`]
-    const containers = await engine().listContainers({ all: true, labels })
+    const containers = await listOfChild(child)
     const name = containers.length === 0 && findReplicaContainer?.(child)
     if (name)
       containers.push(
@@ -100,13 +107,27 @@ export const createChildControl = ({
   const readLogs = (id: string, options: ChildLogOptions): AsyncIterable<ContainerLogLine> =>
     logLines(engine().logs(id, { ...options, timestamps: true }))
 
+  const replicaKeyOf = (labels: Readonly<Record<string, string>>): string =>
+    replicaKeyOfId(labels[LABEL.replica] ?? '')
+
   return {
-    /** Rejects if there is no container. Later errors surface during iteration. */
+    /**
+     * Rejects if there is no container. Later errors surface during iteration. With `follow` it covers
+     * all containers that the child has, now or later; an update gives a replica two at once.
+     */
     logs: async (
       child: string,
       options: ChildLogOptions,
-    ): Promise<AsyncIterable<ContainerLogLine>> =>
-      readLogs((await findContainer(child)).id, options),
+    ): Promise<AsyncIterable<ContainerLogLine>> => {
+      const { id, labels, isReplica } = await findContainer(child)
+      if (!options.follow) return readLogs(id, options)
+      const find = async () =>
+        (await (isReplica ? list(LABEL.replica) : listOfChild(child)))
+          .filter(({ Labels }) => replicaKeyOf(Labels) === replicaKeyOf(labels))
+          .map(({ Id }) => ({ containerId: Id }))
+      const { followLines } = await import('../logs/follower.ts')
+      return followLines({ docker: engine(), find }, options)
+    },
     /** The logs of the node itself. Rejects if there is no engine. */
     ownLogs: async (options: ChildLogOptions): Promise<AsyncIterable<ContainerLogLine>> =>
       readLogs(owner ?? '', options),

@@ -11,7 +11,6 @@ import { createLineSplitter } from '../../../src/drivers/docker/log-lines.ts'
 import type { SerfMember } from '../../../src/drivers/serf/client.ts'
 import { toMemberView } from '../../../src/operations/inspect/list-members.ts'
 import { renderAgentLine } from '../../../src/operations/logs/agent-line.ts'
-import { mergeOrdered } from '../../../src/operations/logs/merge.ts'
 import { createProgramLineFormatter } from '../../../src/operations/logs/program-line.ts'
 import { formatPorts } from '../../../src/views/text/format.ts'
 
@@ -88,7 +87,7 @@ describe('log lines', () => {
       ]
       for (const source of sources) printer.announce(source)
       for (const source of sources) {
-        printer.print({ source, stream: 'stdout', time: '', text: 'hello' })
+        void printer.print([{ source, stream: 'stdout', time: '', text: 'hello' }])
       }
       return lines
     }
@@ -131,16 +130,6 @@ describe('log lines', () => {
     format('\x1b[38;2;1;2;3;44m')
     assert.equal(format('x'), '\x1b[38;2;1;2;3;44mx\x1b[0m')
     assert.equal(format('\x1b[0;4mx\x1b[24m'), '\x1b[38;2;1;2;3;44m\x1b[0;4mx\x1b[24m')
-  })
-
-  test('of several containers are merged by time', async () => {
-    const from = async function* (times: number[]) {
-      yield* times
-    }
-    const merged = mergeOrdered([from([1, 4, 5]), from([]), from([2, 3, 6])], (a, b) => a < b)
-    const times = []
-    for await (const time of merged) times.push(time)
-    assert.deepEqual(times, [1, 2, 3, 4, 5, 6])
   })
 })
 

@@ -94,6 +94,21 @@ describe('logs', () => {
       },
     ))
 
+  for (const [kind, header] of [
+    ['raw', ''],
+    ['multiplexed', '\x01\0\0\0\0\0\0\x04'],
+  ])
+    test(`with timestamps take one request, and show by themselves that they are ${kind}`, () =>
+      withFakeEngine(
+        (socket, request) =>
+          socket.end(request.includes('/logs') ? `${stream}${header}2027` : http(500, '{}')),
+        async ({ docker }) => {
+          assert.deepEqual(await collect(docker.logs('web', { timestamps: true })), [
+            { stream: 'stdout', data: Buffer.from('2027') },
+          ])
+        },
+      ))
+
   test('that are not followed time out when the engine is silent', () =>
     withFakeEngine(
       (socket, request) =>

@@ -151,6 +151,37 @@ describe('the logs of replaced and failed containers, read over ssh', { skip: no
     assert.match(await command('logs --previous web'), /hello one/)
   })
 
+  test('logs -f and the dashboard have each line once across updates and a restart of the node', async (t) => {
+    const ticking = (name: string) =>
+      running(`trap 'exit 0' TERM; for i in $$(seq 999); do echo ${name} tick $$i; sleep 1; done`)
+    await deploy({ web: ticking('v1') })
+    await using following = await start('logs -f web')
+    await using dashboard = await start('open --no-browser')
+    const [url] = /^http\S+/m.exec(await untilMatch(dashboard.output, /^http\S+\n/m))!
+    const browser = await openBrowser(await laptop.pid())
+    t.after(browser.close)
+    const page = await browser.window()
+    await page.goto(url)
+    await page.getByRole('link', { name: 'shop/web', exact: true }).first().click()
+    const views = [following.output, regionText(page, 'Log of shop/web')]
+    const untilShown = (pattern: RegExp) => Promise.all(views.map((it) => untilMatch(it, pattern)))
+    await untilShown(/v1 tick/)
+
+    await deploy({ web: ticking('v2') })
+    const crashing = running('echo no such table >&2; echo v3 starts; exit 1')
+    assert.match(await deploy({ web: crashing }, 1), /\n {2}no such table\n.*--previous/)
+    await untilShown(/v3 starts/)
+    await h2.docker('restart', 'serfnode-host')
+    await untilSettled(h1, 2)
+    const last = await h2.docker('logs', '--tail', '1', 'shop-web-1')
+    const count = Number(last.split(' ').at(-1))
+    for (const text of await untilShown(new RegExp(`${last}\\b`)))
+      assert.deepEqual(
+        [...text.matchAll(/v2 tick (\d+)/g)].slice(0, count).map(([, tick]) => Number(tick)),
+        Array.from({ length: count }, (_, index) => index + 1),
+      )
+  })
+
   test('down keeps them, and down -v deletes them on all hosts', async () => {
     await command('down')
     assert.match(

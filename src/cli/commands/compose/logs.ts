@@ -6,8 +6,8 @@ import {
   noContainerError,
 } from '../../../operations/containers/project-containers.ts'
 import { followProjectLogs } from '../../../operations/logs/follow-project.ts'
-import { printLogs } from '../../../operations/logs/read-logs.ts'
 import { resolveProject } from '../../../operations/project/find-project.ts'
+import { printLogs } from '../../../runtime/logs/read-logs.ts'
 import type { ComposeProject } from '../../../spec/compose/model.ts'
 import { argument, option } from '../../command.ts'
 import { defineComposeCommand } from '../../compose/define-command.ts'

@@ -31,8 +31,10 @@ export const createLogApi = ({ json, open, timeoutMs }: EngineConnection): LogAp
   ): AsyncGenerator<OutputChunk, void, undefined> {
     const operation = `read logs of container ${id}`
     // Without a TTY the output is multiplexed. Only API 1.42 and later declare that in the response.
-    const container = await json({ operation, path: apiPath('containers', id, 'json'), signal })
-    const { Config } = parseResponse(operation, TtyConfigSchema, container)
+    const path = apiPath('containers', id, 'json')
+    const container = timestamps
+      ? undefined
+      : parseResponse(operation, TtyConfigSchema, await json({ operation, path, signal }))
     const query = {
       stdout: true,
       stderr: true,
@@ -50,7 +52,19 @@ export const createLogApi = ({ json, open, timeoutMs }: EngineConnection): LogAp
       signal,
     })
     const bytes = follow ? opened.bytes : withIdleTimeout(opened, timeoutMs)
-    yield* Config.Tty ? readTtyOutput(bytes) : demux(bytes, operation)
+    try {
+      const { value: first } = await bytes.next()
+      if (!first) return
+      const all = async function* (): AsyncGenerator<Buffer> {
+        yield first
+        yield* bytes
+      }
+      // A timestamp begins with a digit, and a frame never does.
+      const isTty = container?.Config.Tty ?? /^\d/.test(first.toString('latin1', 0, 1))
+      yield* isTty ? readTtyOutput(all()) : demux(all(), operation)
+    } finally {
+      await bytes.return()
+    }
   }
 
   return { logs: (id, options = {}) => endOnAbort(read(id, options), options.signal) }

@@ -15,7 +15,8 @@ export const createLogCursor = () => {
       return ({ time, stream }) => {
         const seenUntil = seen.get(stream) ?? earliest
         if (seenUntil !== undefined && time <= seenUntil) return false
-        if (time) times.set(stream, time)
+        // Two containers may write at once, and their lines arrive in any order.
+        if (time > (times.get(stream) ?? '')) times.set(stream, time)
         return true
       }
     },

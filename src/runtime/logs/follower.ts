@@ -1,22 +1,26 @@
 // Follows the logs of the containers on one engine, including those that start later. It remembers
 // how far it has printed, so each line appears once, across restarts and broken connections.
 
-import { createLogCursor, type LogCursor } from '../../connect/log-cursor.ts'
+import { once } from 'node:events'
+import { PassThrough } from 'node:stream'
 import type { Docker, DockerEvent } from '../../drivers/docker/client.ts'
-import type { LogRange } from './read-logs.ts'
-import { type LoggingContainer, type LogSink, readLog } from './read-logs.ts'
+import { createLogCursor, type LogCursor } from '../../drivers/docker/log-cursor.ts'
+import type { ContainerLogLine } from '../../drivers/docker/log-lines.ts'
+import { type LoggingContainer, type LogRange, type LogSink, readLog } from './read-logs.ts'
 
 /** An engine, and a function that finds the containers on it whose logs are requested. */
-export type LogEngine<Source> = { docker: Docker; find(): Promise<Source[]> }
+export type LogEngine<Source, Engine = Docker> = { docker: Engine; find(): Promise<Source[]> }
+
+type FollowedEngine<Source> = LogEngine<Source, Pick<Docker, 'logs' | 'events'>>
 
 export type LogFollower<Source> = {
   /**
    * Resolves once no new line can be missed. `ended` resolves after an abort, and rejects if the
    * engine fails; `follow` may then be called again.
    */
-  follow(engine: LogEngine<Source>, signal: AbortSignal): Promise<{ ended: Promise<void> }>
+  follow(engine: FollowedEngine<Source>, signal: AbortSignal): Promise<{ ended: Promise<void> }>
   /** After `follow` has ended: prints the lines that it has not reached. */
-  drain(engine: LogEngine<Source>, signal: AbortSignal): Promise<void>
+  drain(engine: FollowedEngine<Source>, signal: AbortSignal): Promise<void>
 }
 
 const isSerfnodeEvent = ({ Actor }: DockerEvent): boolean =>
@@ -37,7 +41,7 @@ export const createLogFollower = <Source extends LoggingContainer>(
   }
 
   const print = async (
-    docker: Docker,
+    docker: Pick<Docker, 'logs'>,
     source: Source,
     options: { tail?: number; follow?: boolean; signal: AbortSignal },
   ): Promise<void> => {
@@ -45,15 +49,21 @@ export const createLogFollower = <Source extends LoggingContainer>(
     const [earliest, isNew] = [cursor.position(), cursor.resume()]
     // `since` is less precise than the times of lines; those already printed are skipped below.
     const since = earliest ? { since: Math.floor(Date.parse(earliest) / 1000) } : {}
-    for await (const line of readLog(docker, source, { ...period, ...since, ...options }, sink)) {
-      if (isNew(line)) sink.print(line)
+    for await (const lines of readLog(docker, source, { ...period, ...since, ...options }, sink)) {
+      const unseen = lines.filter(isNew)
+      if (unseen.length > 0) await sink.print(unseen)
     }
   }
 
   /** By the engine's clock, since ours may differ. */
-  const skipExisting = async (docker: Docker, source: Source, signal: AbortSignal) => {
+  const skipExisting = async (
+    docker: Pick<Docker, 'logs'>,
+    source: Source,
+    signal: AbortSignal,
+  ) => {
     const skip = cursorOf(source).resume()
-    for await (const line of readLog(docker, source, { tail: 1, signal }, sink)) skip(line)
+    for await (const lines of readLog(docker, source, { tail: 1, signal }, sink))
+      lines.forEach(skip)
   }
 
   const announce = (source: Source): void => {
@@ -130,5 +140,34 @@ export const createLogFollower = <Source extends LoggingContainer>(
       }
       await Promise.all(sources.map(drainOne))
     },
+  }
+}
+
+/** The lines of all containers that the engine's `find` gives, now or later, until the signal aborts. */
+export async function* followLines(
+  engine: FollowedEngine<LoggingContainer>,
+  { tail, signal }: { tail: number; signal: AbortSignal },
+): AsyncGenerator<ContainerLogLine, void, undefined> {
+  const batches = new PassThrough({ objectMode: true, highWaterMark: 1 }).setMaxListeners(0)
+  const closed = new AbortController()
+  const until = AbortSignal.any([signal, closed.signal])
+  const sink: LogSink<LoggingContainer> = {
+    announce: () => {},
+    unreadable: (_, error) => batches.destroy(error),
+    print: async (lines) => {
+      if (!batches.write(lines)) await once(batches, 'drain', { signal: until })
+    },
+  }
+  createLogFollower({ tail }, sink)
+    .follow(engine, until)
+    .then(({ ended }) => ended)
+    .then(
+      () => batches.end(),
+      (error: Error) => batches.destroy(error),
+    )
+  try {
+    for await (const lines of batches) yield* lines
+  } finally {
+    closed.abort()
   }
 }
