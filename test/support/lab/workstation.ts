@@ -30,27 +30,34 @@ export const openWorkstation = async (lab: Lab) => {
   await untilSettled(h1, lab.hosts.length - 1)
   const browser = await openBrowser(await host.pid())
 
-  /** Runs `serfnode open` until the lab closes. Returns a function that presses Enter and reads the new URL. */
+  /** Runs `serfnode open` until the lab closes. */
   const open = async (...flags: string[]): Promise<() => Promise<string>> => {
     const argv = ['--host', `ssh://root@${h1.address}`, 'open', '--no-browser', ...flags]
-    const { stdin, stdout, stderr } = await spawnCommand(host, argv, {
-      HOME: '/srv/home/root',
-      TMPDIR: '/srv',
-    })
-    let output = ''
-    for (const stream of [stdout, stderr])
-      stream.on('data', (text) => {
-        output += text
-      })
-    stderr.pipe(process.stderr)
-    const nextUrl = () =>
-      untilMatch(() => output, /^http\S+\n/m).then((text) => /^http\S+/m.exec(text)![0])
-    await nextUrl()
-    return () => {
-      output = ''
-      stdin.write('\n')
-      return nextUrl()
-    }
+    return readInvitations(
+      await spawnCommand(host, argv, { HOME: '/srv/home/root', TMPDIR: '/srv' }),
+    )
   }
   return { host, browser, open }
+}
+
+/** For a running `serfnode open`. Returns a function that presses Enter and reads the new URL. */
+export const readInvitations = async ({
+  stdin,
+  stdout,
+  stderr,
+}: Awaited<ReturnType<typeof spawnCommand>>): Promise<() => Promise<string>> => {
+  let output = ''
+  for (const stream of [stdout, stderr])
+    stream.on('data', (text) => {
+      output += text
+    })
+  stderr.pipe(process.stderr)
+  const nextUrl = () =>
+    untilMatch(() => output, /^http\S+\n/m).then((text) => /^http\S+/m.exec(text)![0])
+  await nextUrl()
+  return () => {
+    output = ''
+    stdin.write('\n')
+    return nextUrl()
+  }
 }
