@@ -8,7 +8,7 @@ import {
 } from '../../operations/backup/backup-catalog.ts'
 import { readJobSettings } from '../../operations/backup/backup-job.ts'
 import { readDeployedSpecs } from '../../operations/backup/deployed-specs.ts'
-import { openWorker } from '../../operations/backup/open-worker.ts'
+import { openWorker, refuseOldWorker } from '../../operations/backup/open-worker.ts'
 import { formatSize } from '../../spec/units.ts'
 import { DashboardError, withDeadline } from '../link.ts'
 import { explainError } from '../plain-text.ts'
@@ -28,6 +28,7 @@ export const fetchBackups = (
     const { host, context } = await cluster.operate(step)
     const spec = job?.backup && (await readDeployedSpecs(host)).get(name)
     if (!spec) throw new DashboardError('not-found', `${name} takes no backups`)
+    await refuseOldWorker(host, 'this page')
     const settings = readJobSettings(spec)
     const worker = await openWorker(settings, host, context)
     return toDashboardBackups(
