@@ -5,8 +5,7 @@
 import type { Docker } from '../../drivers/docker/client.ts'
 import type { ContainerSummary } from '../../drivers/docker/container-types.ts'
 import { isDockerError } from '../../drivers/docker/errors.ts'
-import type { Hint } from '../../lib/command-error.ts'
-import { CommandError } from '../../lib/command-error.ts'
+import { CommandError, type Hint } from '../../lib/command-error.ts'
 import { isNodeContainer, LABEL } from '../../runtime/labels.ts'
 import { COMMAND_NAMES } from './command-names.ts'
 
@@ -80,9 +79,7 @@ const findOtherNodeIds = async (docker: NodeListEngine, names: readonly (string 
   return new Set(ofOthers.map(({ Labels }) => Labels[LABEL.owner]))
 }
 
-/**
- * The id of the running node whose container is `name`; without a name, of the only running node.
- */
+/** The id of the running node whose container is `name`; without a name, of the only running node. */
 export const findUnambiguousNode = (
   listed: readonly ContainerSummary[],
   name?: string,
