@@ -4,7 +4,13 @@ import { buffer } from 'node:stream/consumers'
 import { pack } from 'tar-stream'
 import { CommandError } from '../../../lib/command-error.ts'
 import { type ArchiveManifest, listArchivedNames, parseManifest } from './manifest.ts'
-import { damagedError, END_MARK, requireWholeTar, type TarReader } from './tar-reader.ts'
+import {
+  damagedError,
+  END_MARK,
+  requireWholeTar,
+  type TarEntry,
+  type TarReader,
+} from './tar-reader.ts'
 
 const MANIFEST_FILE = 'serfnode-manifest.json'
 /** A tail of zeros, as a crash leaves it, would pass for tar's own end mark. */
@@ -64,28 +70,27 @@ export const splitArchive = async (
   writeVolume: (name: string, tar: AsyncIterable<Buffer>) => Promise<void>,
 ): Promise<void> => {
   const names = listArchivedNames(manifest)
-  let entry = await reader.next()
   async function* readVolume(name: string): AsyncGenerator<Buffer> {
-    for (; entry && isWithin(entry.path, name); entry = await reader.next()) {
-      if (!isWithin(entry.linked ?? entry.path, name)) throw strayError(entry.path)
-      yield entry.header
-      yield* reader.content(entry)
-    }
+    yield* reader.entries(({ path, linked }) => {
+      if (!isWithin(path, name)) return false
+      if (linked !== undefined && !isWithin(linked, name)) throw strayError(path)
+      return true
+    })
     yield END_MARK
   }
-  const expect = (path: string): void => {
+  const expect = (path: string, entry: TarEntry | undefined): void => {
     const found = entry?.path ?? END_FILE
     if (entry?.path === path) return
     const isKnown = found === END_FILE || names.some((name) => isWithin(found, name))
     throw isKnown ? damagedError(`${path} is missing`) : strayError(found)
   }
   for (const name of names) {
-    expect(`${archivedFolder(name)}/`)
+    expect(`${archivedFolder(name)}/`, await reader.peekEntry())
     const tar = readVolume(name)
     await writeVolume(name, tar)
     await drain(tar)
   }
-  expect(END_FILE)
+  expect(END_FILE, await reader.next())
   if (await reader.next()) throw damagedError('it has entries after its end')
   await drain(reader.rest())
 }

@@ -12,8 +12,8 @@ export type TarEntry = {
   /** For a hard link: the path of its file. */
   linked: string | undefined
   size: number
-  /** All blocks before its content. */
-  header: Buffer
+  /** The length of all blocks before its content. */
+  headerBytes: number
 }
 
 export const damagedError = (reason: string): CommandError =>
@@ -21,15 +21,22 @@ export const damagedError = (reason: string): CommandError =>
 
 const padded = (size: number): number => Math.ceil(size / BLOCK_BYTES) * BLOCK_BYTES
 
-const readText = (bytes: Buffer, start = 0, length = bytes.length): string =>
-  bytes.toString('utf8', start, start + length).split('\0', 1)[0] ?? ''
+const readText = (block: Buffer, start: number, length: number): string => {
+  const end = block.indexOf(0, start)
+  return block.toString('utf8', start, Math.min(end < 0 ? BLOCK_BYTES : end, start + length))
+}
 
 const readOctal = (block: Buffer, start: number, length: number): number =>
   Number.parseInt(readText(block, start, length), 8)
 
-/** The checksum counts its own field as spaces. */
-const checksum = (block: Buffer): number =>
-  block.reduce((sum, byte, index) => sum + (index >= 148 && index < 156 ? 32 : byte), 0)
+const checkHeader = (bytes: Buffer, start: number): Buffer => {
+  const block = bytes.subarray(start, start + BLOCK_BYTES)
+  let sum = 0
+  // The checksum counts its own field as spaces.
+  for (let at = 0; at < BLOCK_BYTES; at++) sum += at >= 148 && at < 156 ? 32 : (block[at] ?? 0)
+  if (readOctal(block, 148, 8) !== sum) throw damagedError('a header is damaged')
+  return block
+}
 
 const checkSize = (size: number, max = Number.MAX_SAFE_INTEGER): number => {
   if (Number.isInteger(size) && size >= 0 && size <= max) return size
@@ -47,6 +54,31 @@ function* parsePax(records: Buffer): Generator<[key: string, value: string]> {
   }
 }
 
+/** The entry with which `bytes` begin, or undefined for the end mark. If they are too few to tell, how many it takes. */
+const parseEntry = (bytes: Buffer): TarEntry | undefined | number => {
+  if (bytes.length < END_MARK.length) return END_MARK.length
+  if (END_MARK.compare(bytes, 0, END_MARK.length) === 0) return undefined
+  const first = checkHeader(bytes, 0)
+  const isExtended = readText(first, 156, 1) === 'x'
+  const paxBytes = isExtended ? checkSize(readOctal(first, 124, 12), MAX_HEADER_BYTES) : 0
+  const headerBytes = isExtended ? 2 * BLOCK_BYTES + padded(paxBytes) : BLOCK_BYTES
+  if (bytes.length < headerBytes) return headerBytes
+  const pax = new Map(parsePax(bytes.subarray(BLOCK_BYTES, BLOCK_BYTES + paxBytes)))
+  const block = isExtended ? checkHeader(bytes, headerBytes - BLOCK_BYTES) : first
+  const type = readText(block, 156, 1)
+  // Other types, such as a global header, could change the names of the entries that follow.
+  if (!/^[0-6]$/.test(type)) throw damagedError('an entry has an unknown type')
+  const name = [readText(block, 345, 155), readText(block, 0, 100)].filter(Boolean).join('/')
+  const size = Number(pax.get('size') ?? readOctal(block, 124, 12))
+  return {
+    path: pax.get('GNU.sparse.name') ?? pax.get('path') ?? name,
+    linked: type === '1' ? (pax.get('linkpath') ?? readText(block, 157, 100)) : undefined,
+    // Only a file has content. tar would take that of a folder for further entries.
+    size: checkSize(size, type === '0' ? undefined : 0),
+    headerBytes,
+  }
+}
+
 /** Passes an archive on, and fails if it ends before its end mark. Without `keepsEnd` it drops that. */
 export async function* requireWholeTar(
   input: AsyncIterable<Uint8Array>,
@@ -54,10 +86,7 @@ export async function* requireWholeTar(
 ): AsyncGenerator<Buffer> {
   const reader = createTarReader(input)
   try {
-    for (let entry = await reader.next(); entry; entry = await reader.next()) {
-      yield entry.header
-      yield* reader.content(entry)
-    }
+    yield* reader.entries(() => true)
     // A stream reports its failure only at its end.
     for await (const bytes of reader.rest()) if (keepsEnd) yield bytes
   } finally {
@@ -81,55 +110,52 @@ export const createTarReader = (input: AsyncIterable<Uint8Array>) => {
     }
     return buffered.subarray(0, length)
   }
-  const read = async (length: number): Promise<Buffer> => {
-    const bytes = await peek(length)
-    if (bytes.length < length) throw damagedError('it is cut off')
-    buffered = buffered.subarray(length)
-    return bytes
+  const demand = async (length: number): Promise<void> => {
+    if ((await peek(length)).length < length) throw damagedError('it is cut off')
   }
-
-  /** Undefined at the end mark. */
-  const next = async (): Promise<TarEntry | undefined> => {
-    const readHeader = async (): Promise<Buffer> => {
-      const block = await read(BLOCK_BYTES)
-      if (readOctal(block, 148, 8) !== checksum(block)) throw damagedError('a header is damaged')
-      return block
+  async function* read(length: number): AsyncGenerator<Buffer> {
+    for (let left = length; left > 0; ) {
+      await demand(1)
+      const bytes = buffered.subarray(0, left)
+      buffered = buffered.subarray(bytes.length)
+      left -= bytes.length
+      yield bytes
     }
-    if ((await peek(END_MARK.length)).equals(END_MARK)) return undefined
-    const first = await readHeader()
-    const isExtended = readText(first, 156, 1) === 'x'
-    const paxBytes = isExtended ? checkSize(readOctal(first, 124, 12), MAX_HEADER_BYTES) : 0
-    const records = await read(padded(paxBytes))
-    const pax = new Map(parsePax(records.subarray(0, paxBytes)))
-    const block = isExtended ? await readHeader() : first
-    const type = readText(block, 156, 1)
-    // Other types, such as a global header, could change the names of the entries that follow.
-    if (!/^[0-6]$/.test(type)) throw damagedError('an entry has an unknown type')
-    const name = [readText(block, 345, 155), readText(block, 0, 100)].filter(Boolean).join('/')
-    const size = Number(pax.get('size') ?? readOctal(block, 124, 12))
-    return {
-      path: pax.get('GNU.sparse.name') ?? pax.get('path') ?? name,
-      linked: type === '1' ? (pax.get('linkpath') ?? readText(block, 157, 100)) : undefined,
-      // Only a file has content. tar would take that of a folder for further entries.
-      size: checkSize(size, type === '0' ? undefined : 0),
-      header: isExtended ? Buffer.concat([first, records, block]) : block,
+  }
+  /** The entry that `next` would read. Undefined at the end mark. */
+  const peekEntry = async (): Promise<TarEntry | undefined> => {
+    for (;;) {
+      const entry = parseEntry(buffered)
+      if (typeof entry !== 'number') return entry
+      await demand(entry)
     }
   }
 
   return {
     peek,
-    next,
-    async *content({ size }: TarEntry, { isPadded = true } = {}): AsyncGenerator<Buffer> {
-      for (let left = isPadded ? padded(size) : size; left > 0; ) {
-        await peek(1)
-        const bytes = await read(Math.min(left, buffered.length || 1))
-        left -= bytes.length
-        yield bytes
+    peekEntry,
+    next: async (): Promise<TarEntry | undefined> => {
+      const entry = await peekEntry()
+      buffered = buffered.subarray(entry?.headerBytes)
+      return entry
+    },
+    content: ({ size }: TarEntry, { isPadded = true } = {}) => read(isPadded ? padded(size) : size),
+    /** Whole entries, up to the first that is not wanted. Those that have arrived go on in one piece. */
+    async *entries(isWanted: (entry: TarEntry) => boolean): AsyncGenerator<Buffer> {
+      for (;;) {
+        let length = 0
+        let entry: ReturnType<typeof parseEntry> = await peekEntry()
+        while (typeof entry === 'object' && isWanted(entry)) {
+          length += entry.headerBytes + padded(entry.size)
+          entry = parseEntry(buffered.subarray(length))
+        }
+        if (length === 0) return
+        yield* read(length)
       }
     },
     /** All that has not been read. */
     async *rest(): AsyncGenerator<Buffer> {
-      while ((await peek(1)).length > 0) yield await read(buffered.length)
+      while ((await peek(1)).length > 0) yield* read(buffered.length)
     },
     close: async (): Promise<void> => void (await chunks.return?.()),
   }

@@ -9,6 +9,7 @@ import {
 import {
   createTarReader,
   END_MARK,
+  requireWholeTar,
 } from '../../../../src/operations/volumes/archives/tar-reader.ts'
 import { manifestOf, named, setOf } from './manifests.ts'
 import { archiveOf } from './stocked-archives.ts'
@@ -51,6 +52,35 @@ describe('an entry of an archive', () => {
       assert.fail('read too far')
     }
     assert.equal((await createTarReader(input()).next())?.path, 'rows')
+  })
+})
+
+describe('an archive that is passed on', () => {
+  const file = Buffer.concat([extended('13 mtime=1.5\n'), header('0', 600)], 2_560)
+  const archive = Buffer.concat([...Array.from({ length: 20 }, () => file), END_MARK])
+  const pass = (bytes: Buffer, chunkBytes: number): Promise<Buffer[]> => {
+    const count = Math.ceil(bytes.length / chunkBytes)
+    const chunks = Array.from({ length: count }, (_, at) =>
+      bytes.subarray(at * chunkBytes, (at + 1) * chunkBytes),
+    )
+    return Readable.from(requireWholeTar(Readable.from(chunks))).toArray()
+  }
+
+  test('keeps its bytes wherever its chunks end, and is not divided for each file', async () => {
+    for (const chunkBytes of [97, 512, 1_500, 2_560, 9_000])
+      assert.deepEqual(Buffer.concat(await pass(archive, chunkBytes)), archive)
+    assert.equal((await pass(archive, archive.length)).length, 2)
+  })
+
+  test('is refused wherever it is cut off, or has a damaged header', async () => {
+    for (let length = 0; length < archive.length; length += 256)
+      await assert.rejects(pass(archive.subarray(0, length), 9_000), /it is cut off/)
+    for (let at = 0; at < archive.length - END_MARK.length; at += file.length)
+      for (const start of [at, at + 1_024])
+        await assert.rejects(
+          pass(Buffer.from(archive).fill('x', start, start + 1), 9_000),
+          /a header is damaged/,
+        )
   })
 })
 
