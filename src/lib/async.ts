@@ -50,6 +50,12 @@ export const runTogether = async (
   failure.signal.throwIfAborted()
 }
 
+/** Like `Promise.all`, but leaves no work running. Of several failures, it throws the first in the list. */
+export const allEnded = async <Work extends readonly unknown[] | []>(work: Work) => {
+  await Promise.allSettled(work)
+  return Promise.all(work)
+}
+
 /** Works on up to `limit` items at once, in their order. Rejects with the first failure, while the rest go on. */
 export const forEachConcurrently = async <T>(
   items: readonly T[],

@@ -6,7 +6,7 @@ import { jsonLines } from '../../drivers/docker/transport/json-lines.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { printable, printableLines } from '../../lib/terminal/printable.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
-import { startAttachedHelper } from '../../runtime/attached-helper.ts'
+import { type AttachedHelper, startAttachedHelper } from '../../runtime/attached-helper.ts'
 import type { LoadedProject } from '../../spec/compose/load/open-project.ts'
 import type { BackupSettings } from '../../spec/service/backup.ts'
 import { lacksCapability } from '../../spec/versions/capabilities.ts'
@@ -54,10 +54,32 @@ export const refuseOldWorker = async (host: HostClient, purpose: string): Promis
     })
 }
 
+type RunningWorker = { helper: AttachedHelper; lines: AsyncIterator<unknown> }
+
+/** The containers that wait for a further request, each with its next line. */
+export type IdleWorkers = Map<RunningWorker, Promise<IteratorResult<unknown>>>
+
+/** At the end of its input it ends restic, which then removes its lock. */
+const endWorker = async ({ helper }: RunningWorker, signal: AbortSignal): Promise<void> =>
+  signal.aborted ? helper.detach() : helper.close()
+
+export const endIdleWorkers = async (idle: IdleWorkers, signal: AbortSignal): Promise<void> =>
+  void (await Promise.all([...idle.keys()].map((worker) => endWorker(worker, signal))))
+
+/** One that dies or loses its connection meanwhile gets no request. */
+const keepIdle = (worker: RunningWorker, idle: IdleWorkers, signal: AbortSignal): void => {
+  const next = worker.lines.next()
+  const drop = () => (idle.delete(worker) ? endWorker(worker, signal) : undefined)
+  idle.set(worker, next)
+  next.then(drop, drop)
+}
+
+/** Without `idle`, each request has a container of its own. */
 export const openWorker = async (
   settings: BackupSettings,
   host: HostClient,
   context: OperationContext,
+  idle?: IdleWorkers,
 ): Promise<BackupWorker> => {
   const { err, signal } = context
   const { socket, base } = await inspectWorkerHost(host)
@@ -76,22 +98,30 @@ export const openWorker = async (
       Tmpfs: { [SECRETS_FOLDER]: 'mode=700' },
     },
   }
-  return async (action, request) => {
+  const take = async (): Promise<[RunningWorker, Promise<IteratorResult<unknown>>]> => {
+    const [waiting] = idle ?? []
+    if (waiting && idle?.delete(waiting[0])) return waiting
     const helper = await startAttachedHelper(host.docker, spec, signal)
+    const lines = jsonLines(helper.output, 'read the answer of the backup image')
+    return [{ helper, lines }, lines.next()]
+  }
+  return async (action, request) => {
+    const [worker, first] = await take()
     try {
       const message: WorkerMessage = { action, request, settings, prefix: commandPrefix(context) }
-      helper.input.write(`${JSON.stringify(message)}\n`)
-      for await (const json of jsonLines(helper.output, 'read the answer of the backup image')) {
-        const line = v.parse(WorkerLineSchema, json)
-        if (line.type === 'result') return v.parse(WORKER_RESULTS[action], line.result)
+      worker.helper.input.write(`${JSON.stringify(message)}\n`)
+      for (let next = await first; !next.done; next = await worker.lines.next()) {
+        const line = v.parse(WorkerLineSchema, next.value)
         if (line.type === 'error') throw new CommandError('failed', line.text, { hint: line.hint })
+        if (line.type === 'result') {
+          if (idle && line.stays) keepIdle(worker, idle, signal)
+          return v.parse(WORKER_RESULTS[action], line.result)
+        }
         err.write(printableLines(line.text))
       }
       throw new CommandError('failed', printable(`${image} has ended without an answer`))
     } finally {
-      // At the end of its input it ends restic, which then removes its lock.
-      if (signal.aborted) helper.detach()
-      else await helper.close()
+      if (!idle?.has(worker)) await endWorker(worker, signal)
     }
   }
 }

@@ -1,4 +1,5 @@
 // A command sends the worker one line of JSON. The worker answers with lines of its progress, and then its result.
+// After a result with `stays`, it takes another request.
 import * as v from 'valibot'
 import type { BackupSettings } from '../../spec/service/backup.ts'
 import type { RestoreOptions } from '../volumes/archives/plan-restore.ts'
@@ -82,7 +83,11 @@ export type WorkerMessage<Action extends WorkerAction = WorkerAction> = {
 export const WorkerLineSchema = v.variant('type', [
   v.object({ type: v.literal('progress'), text: v.string() }),
   v.object({ type: v.literal('error'), text: v.string(), hint: v.optional(v.string()) }),
-  v.object({ type: v.literal('result'), result: v.optional(v.unknown()) }),
+  v.object({
+    type: v.literal('result'),
+    result: v.optional(v.unknown()),
+    stays: v.optional(v.boolean()),
+  }),
 ])
 
 export type WorkerLine = v.InferOutput<typeof WorkerLineSchema>

@@ -48,7 +48,7 @@ describe("Debian's restic", { concurrency: 3 }, () => {
     const restic = openRestic(settings, stop.signal, { env, err }, patienceMs)
     const context = { restic, settings, err }
     const backUp = async (id: string) => {
-      await prepareRepository(context, { creates: true })
+      await prepareRepository(context)
       const tags = toTags({ project: 'shop', series: 'a', id })
       const { snapshot } = await restic.store('db.dump', tags, [Buffer.from('rows')])
       const index = await restic.store(INDEX_FILE, [...tags, 'kind=complete'], [Buffer.from(id)])

@@ -54,20 +54,19 @@ const openRepository = (
     commands,
     log,
     restic,
-    prepare: (creates: boolean) => prepareRepository(context as never, { creates }),
+    prepare: () => prepareRepository(context as never),
     run: () => applyRetention(NEW, 'a', context as never),
   }
 }
 
 describe('preparing a repository', () => {
-  test('creates one only if there is none, and only for a backup', async () => {
+  test('creates one only if there is none', async () => {
     const missing = openRepository({ failures: { list: 'no-repository' } })
-    await assert.rejects(missing.prepare(false), { code: 'no-repository' })
-    assert.deepEqual(await missing.prepare(true), [])
-    assert.deepEqual(missing.commands, ['init', 'unlock'])
+    assert.deepEqual(await missing.prepare(), [])
+    assert.deepEqual(missing.commands, ['init'])
     for (const code of ['failed', 'wrong-password'] as const) {
       const { prepare, commands } = openRepository({ failures: { list: code } })
-      await assert.rejects(prepare(true), { code })
+      await assert.rejects(prepare(), { code })
       assert.deepEqual(commands, [])
     }
   })
@@ -76,18 +75,14 @@ describe('preparing a repository', () => {
     const { prepare, restic } = openRepository({
       failures: { list: 'no-repository', init: 'failed' },
     })
-    await assert.rejects(prepare(true), { message: 'no init' })
+    await assert.rejects(prepare(), { message: 'no init' })
     restic.run = () => Promise.reject(new ResticError('failed', 'repository already contains keys'))
-    await assert.rejects(prepare(true), /bring config back and delete nothing.*another folder/)
+    await assert.rejects(prepare(), /bring config back and delete nothing.*another folder/)
   })
 
-  test('is hindered neither by a damaged snapshot nor by a key that may not delete', async () => {
-    const { prepare, state } = openRepository({
-      hasUnreadable: true,
-      failures: { unlock: 'denied' },
-    })
-    assert.deepEqual(await prepare(true), state.snapshots)
-    await assert.rejects(openRepository({ failures: { unlock: 'failed' } }).prepare(true))
+  test('is not hindered by a damaged snapshot, and needs nothing but the listing', async () => {
+    const { prepare, state, commands } = openRepository({ hasUnreadable: true })
+    assert.deepEqual([await prepare(), commands], [state.snapshots, []])
   })
 })
 
@@ -120,12 +115,13 @@ describe('removing old backups', () => {
     }
   })
 
-  test('takes no lock if all is kept', async () => {
-    for (const keep of ['all', { last: 3 }] as const) {
-      const { run, commands, log } = openRepository({ keep })
-      await run()
-      assert.deepEqual([commands, log], [[], []])
-    }
+  test('only clears stale locks if all is kept, as far as the key may', async () => {
+    for (const keep of ['all', { last: 3 }] as const)
+      for (const storage of [{}, { failures: { unlock: 'denied' } }] as const) {
+        const { run, commands, log } = openRepository({ keep, ...storage })
+        await run()
+        assert.deepEqual([commands, log], [['unlock'], []])
+      }
   })
 
   test('is left out, and says so, if the key may not delete or another program has a lock', async () => {
@@ -161,7 +157,7 @@ describe('removing old backups', () => {
     ] as const) {
       const { run, commands } = openRepository({ keep, hasUnreadable: true })
       await assert.rejects(run(), message)
-      assert.deepEqual(commands, [])
+      assert.deepEqual(commands, ['unlock'])
     }
   })
 })

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { describe, type TestContext, test } from 'node:test'
 import { pause } from '../../../src/lib/time.ts'
-import { openRestic } from '../../../src/operations/backup/worker/restic.ts'
+import { openRestic, type Restic } from '../../../src/operations/backup/worker/restic.ts'
 import { createFaultReader } from '../../../src/operations/backup/worker/restic-faults.ts'
 import { eventually } from '../../support/eventually.ts'
 import { SETTINGS } from './fixtures.ts'
@@ -22,12 +22,12 @@ const SNAPSHOT = { id: '0a1b2c3d', time: '2027-01-01T00:00:00Z', paths: [], tags
 /** `feed` runs the command after `--`, and `finish` prints the summary of a backup. */
 const PRELUDE = `#!/bin/sh
 cd "$(dirname "$0")"
-[ "$1" = cat ] || echo "$@" >arguments
+echo "$1" >>commands; echo "$@" >arguments
 feed() { while [ "$1" != -- ]; do shift; done; shift; "$@"; }
 finish() { echo '{"snapshot_id":"0a1b","total_bytes_processed":4,"data_added_packed":2}'; }
 `
 
-const standIn = async (t: TestContext, script: string, patienceMs?: number) => {
+const standIn = async (t: TestContext, script: string, patienceMs?: number, lateMs = 3_600_000) => {
   const folder = await mkdtemp(join(tmpdir(), 'restic-'))
   const stop = new AbortController()
   t.after(async () => {
@@ -41,7 +41,7 @@ const standIn = async (t: TestContext, script: string, patienceMs?: number) => {
     err: { line: (text: string) => log.push(text) } as never,
   }
   return {
-    restic: openRestic(SETTINGS, stop.signal, context, patienceMs),
+    restic: openRestic(SETTINGS, stop.signal, context, patienceMs, lateMs),
     stop,
     log,
     has: (file: string) => existsSync(join(folder, file)),
@@ -211,8 +211,7 @@ describe('listing with restic', () => {
   const listing = (t: TestContext, ...warnings: string[]) =>
     standIn(
       t,
-      `[ "$1" = cat ] && exit
-      ${warnings.map((line) => `echo '${line}' >&2`).join('\n')}
+      `${warnings.map((line) => `echo '${line}' >&2`).join('\n')}
       echo '${JSON.stringify([SNAPSHOT])}'`,
     )
 
@@ -220,6 +219,7 @@ describe('listing with restic', () => {
     const { restic, read } = await listing(t, 'unable to open cache: read-only file system')
     assert.deepEqual(await restic.list(), [SNAPSHOT])
     assert.match(await read('arguments'), /--no-lock .*--tag project=shop/)
+    assert.equal(await read('commands'), 'snapshots\n')
   })
 
   test('fails if the storage gives no list, although restic exits with 0', async (t) => {
@@ -244,6 +244,37 @@ describe('listing with restic', () => {
       ['echo "Fatal: denied" >&2; exit 1', { message: 'cannot open the repository: denied' }],
     ] as const)
       await assert.rejects((await standIn(t, script)).restic.list(), error)
+  })
+})
+
+describe('a restic that is late', () => {
+  const late = (t: TestContext, cases: string) =>
+    standIn(t, `case $1 in ${cases} ;; esac`, undefined, 0)
+  const after = (file: string) => `until [ -e ${file} ]; do sleep 0.05; done; sleep 0.2`
+  const store = (restic: Restic) => restic.store('db.dump', [], [Buffer.from('rows')])
+
+  test('is ended if the repository cannot be opened', async (t) => {
+    const { restic } = await late(t, 'cat) echo "Fatal: no route" >&2; exit 1 ;; *) exec sleep 600')
+    const message = 'cannot open the repository: no route'
+    await assert.rejects(restic.list(), { message })
+    await assert.rejects(store(restic), { message })
+  })
+
+  test('goes on with a long listing if it can be opened', async (t) => {
+    const { restic } = await late(t, `cat) touch ok ;; snapshots) ${after('ok')}; echo []`)
+    assert.deepEqual(await restic.list(), [])
+  })
+
+  test('has stale locks removed for its backup, and waits for a storage that has answered before', async (t) => {
+    const backup = `${after('unlocked')}; feed "$@" >data && finish`
+    for (const [isOpened, others] of [
+      [false, 'unlock) touch unlocked'],
+      [true, 'cat) exit 1 ;; unlock) touch unlocked; exit 1'],
+    ] as const) {
+      const { restic } = await late(t, `${others} ;; backup) ${backup}`)
+      if (isOpened) await restic.run(['init'])
+      assert.equal((await store(restic)).bytes, 4)
+    }
   })
 })
 

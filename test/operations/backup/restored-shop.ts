@@ -125,7 +125,6 @@ export const openShop = (deployed = Object.keys(SPECS)) => {
     }),
     remove: async () => {},
     create: async (names: readonly string[]) => add(names, false),
-    createAgain: async (names: readonly string[]) => add(names, false),
     deploy: async (names: readonly string[]) => add(withNeeded(names, SPECS), true),
     stop: async (keys: readonly string[]) => {
       for (const key of keys) running.delete(key)

@@ -214,13 +214,8 @@ export const backupRestore = defineCommand<RestoreOptions>({
       flags: listProjectFlags(options, name),
     }
     const consent = askUnless(yes, `${commandPrefix(context)} ${context.argv.join(' ')}`, context)
-    await restoreBackup(
-      project,
-      request,
-      await openRestore(project, request, context),
-      consent,
-      context,
-    )
+    const opened = await openRestore(project, request, context)
+    await restoreBackup(project, request, opened, consent, context).finally(opened.close)
     return 0
   },
 })

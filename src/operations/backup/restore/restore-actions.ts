@@ -99,10 +99,13 @@ export const createRestoreActions = (
       )
     },
 
-    create: (services) => up(services, { start: false, deps: false, allowNewFolders: true }),
-
-    createAgain: (services) =>
-      up(services, { ...AS_DEPLOYED, start: false, allowNewFolders: true }),
+    create: (services, options) =>
+      up(services, {
+        ...(options?.asDeployed && AS_DEPLOYED),
+        start: false,
+        deps: false,
+        allowNewFolders: true,
+      }),
 
     deploy: (services) => up(services, { recreate: false }),
 

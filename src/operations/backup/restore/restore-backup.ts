@@ -19,6 +19,8 @@ import { type BackupPart, describeGaps } from '../backup-catalog.ts'
 import { selectSpecs } from '../deployed-specs.ts'
 import {
   type BackupWorker,
+  endIdleWorkers,
+  type IdleWorkers,
   openWorker,
   refuseOldWorker,
   requireBackupSettings,
@@ -62,6 +64,7 @@ export type OpenedRestore = {
   hasLeftData(paths: readonly string[]): Promise<boolean>
   /** Builds the images and sends the files that these services of the Compose file need. */
   makeSpecs(services: readonly string[], options?: typeof AS_DEPLOYED): Promise<Specs>
+  close(): Promise<void>
 }
 
 export const openRestore = async (
@@ -74,11 +77,12 @@ export const openRestore = async (
   refuseTimeFlags(scope, settings)
   const host = await findOrStartHost(context)
   await refuseOldWorker(host, 'this restore')
-  const source = await openWorker(settings, host, context)
+  const idle: IdleWorkers = new Map()
+  const source = await openWorker(settings, host, context, idle)
   const worker =
     project === original
       ? source
-      : await openWorker({ ...settings, project: project.name }, host, context)
+      : await openWorker({ ...settings, project: project.name }, host, context, idle)
   // A scratch copy has a volume of its own in place of one with a fixed name.
   const volumes = Object.fromEntries(
     Object.entries(project.volumes ?? {}).filter(
@@ -89,6 +93,7 @@ export const openRestore = async (
   return {
     settings,
     source,
+    close: () => endIdleWorkers(idle, context.signal),
     actions: createRestoreActions(project, host, worker, context),
     hasLeftData: (paths) => hasLeftData({ ...project, volumes }, paths, context),
     makeSpecs: async (services, extra) => {

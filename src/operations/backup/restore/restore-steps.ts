@@ -2,6 +2,7 @@
 // migrate, and start. After a failure, it puts the saved data back.
 
 import { uniq } from 'es-toolkit'
+import { allEnded } from '../../../lib/async.ts'
 import { CommandError, formatHint } from '../../../lib/command-error.ts'
 import { describeError } from '../../../lib/errors.ts'
 import { warn, warnInLines } from '../../../lib/terminal/screen.ts'
@@ -20,16 +21,14 @@ import {
 } from './plan-backup-restore.ts'
 import { type Outage, planOutage } from './plan-outage.ts'
 
-/** `remove`, `create`, `createAgain` and `deploy` take the project's services, and the others the names of an `Outage`. */
+/** `remove`, `create` and `deploy` take the project's services, and the others the names of an `Outage`. */
 export type RestoreActions = {
   worker: BackupWorker
   observe(): Promise<RestoredCluster>
   /** Those that are deployed, and that the Compose file can create again. */
   remove(services: readonly string[]): Promise<void>
-  /** From the Compose file, without starting them. */
-  create(services: readonly string[]): Promise<void>
-  /** Like `create`, for those that were deployed. It builds and pulls nothing. */
-  createAgain(services: readonly string[]): Promise<void>
+  /** From the Compose file, without starting them. `asDeployed`: it builds and pulls nothing. */
+  create(services: readonly string[], options?: { asDeployed: boolean }): Promise<void>
   deploy(services: readonly string[]): Promise<void>
   stop(services: readonly string[]): Promise<void>
   start(running: readonly string[]): Promise<void>
@@ -122,9 +121,11 @@ const prove = async (
     context.err.line(
       'first a trial while the site runs: the present data into a scratch copy, and the backup over it',
     )
-  await worker('verify', { parts: [...files, ...unloaded] })
-  const trial =
-    hasData && !discardCurrent ? await save({ ...present, isTrial: true }, worker) : undefined
+  // One downloads, and the other uploads.
+  const [, trial] = await allEnded([
+    worker('verify', { parts: [...files, ...unloaded] }),
+    hasData && !discardCurrent ? save({ ...present, isTrial: true }, worker) : undefined,
+  ])
   if (services.length === 0) return
   const parts = [...(trial?.parts ?? []), ...files, ...plan.dumps]
   await worker('copy', {
@@ -200,7 +201,7 @@ const replaceData = async (
     // A service that had lost its volume has started on the new one.
     await actions.stop(outage.writers)
   }
-  if (replicators.length > 0) await actions.createAgain(replicators)
+  if (replicators.length > 0) await actions.create(replicators, { asDeployed: true })
   await actions.create(created.filter((name) => !replicators.includes(name)))
   const located = locatePaths(paths, await actions.observe())
   await saveMore({ paths: paths.flatMap(({ path }) => (present.paths.includes(path) ? [] : path)) })

@@ -17,7 +17,7 @@ export const dumpRecovered = async (
   const { settings, restic } = context
   const { project } = settings
   // The archive begins before the first nightly backup does.
-  await prepareRepository(context, { creates: true })
+  await prepareRepository(context)
   const series = (await findBackupJob(context))?.series ?? 'none'
   const tags = toTags({ project, series, id: randomBytes(4).toString('hex') })
   const [name, services, file] = [

@@ -27,13 +27,14 @@ const readMovedBytes = ({ pid }: ChildProcess): number => {
 export const feedRestic = async (
   child: ChildProcess,
   source: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
-  { patienceMs, onStall }: { patienceMs: number; onStall: () => void },
+  { patienceMs, onAsked, onStall }: { patienceMs: number; onAsked(): void; onStall(): void },
 ): Promise<void> => {
   const [data, done] = child.stdio.slice(3) as [Duplex, Duplex]
   for (const pipe of [data, done]) pipe.on('error', () => {})
   // A dump must not begin while restic still waits for a lock.
   await new Promise((resolve) => done.once('data', resolve).once('close', resolve))
   if (done.destroyed) return
+  onAsked()
   let [waitsForRestic, movedBytes, idleChecks] = [false, 0, 0]
   const checks = setInterval(() => {
     const before = movedBytes

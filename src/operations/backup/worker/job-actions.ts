@@ -27,7 +27,7 @@ export const createJobActions = (context: WorkerContext): JobActions => {
       job: await findBackupJob(context),
       specs: selectSpecs(await readDeployedSpecs(await requireHost(context)), settings.project),
     }),
-    prepare: () => prepareRepository(context, { creates: true }),
+    prepare: () => prepareRepository(context),
     store: (series) => storeBackup({ series }, context),
     readParts: async (id) => {
       const backup = listBackups(await restic.list({ skipsUnreadable: true })).find(

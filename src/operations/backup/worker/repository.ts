@@ -22,34 +22,23 @@ const createRepository = async ({ restic, err }: RepositoryContext): Promise<voi
   err.line('created the repository; keep its password outside the cluster')
 }
 
-/** Resolves to the project's snapshots that can be read. Throws if no backup could be written now. */
-export const prepareRepository = async (
-  context: RepositoryContext,
-  { creates }: { creates: boolean },
-): Promise<ResticSnapshot[]> => {
-  const { restic } = context
-  const snapshots = await restic.list({ skipsUnreadable: true }).catch(async (error: unknown) => {
-    if (!creates || !hasCode(error, 'no-repository')) throw error
+/** Creates it if there is none. Resolves to the project's snapshots that can be read. */
+export const prepareRepository = (context: RepositoryContext): Promise<ResticSnapshot[]> =>
+  context.restic.list({ skipsUnreadable: true }).catch(async (error: unknown) => {
+    if (!hasCode(error, 'no-repository')) throw error
     await createRepository(context)
     return []
   })
-  // It removes only the locks of programs that have died. Those of backups hinder no other backup.
-  await restic.run(['unlock']).catch((error: unknown) => {
-    if (!hasCode(error, 'denied')) throw error
-  })
-  return snapshots
-}
 
 /** Resolves to false if the key may not delete. */
+const tryToDelete = (args: readonly string[], restic: Restic): Promise<boolean> =>
+  restic.run(args).then(
+    () => true,
+    (error: unknown) => (hasCode(error, 'denied') ? false : Promise.reject(error)),
+  )
+
 const forgetIndexes = async (ids: readonly string[], restic: Restic): Promise<boolean> => {
-  try {
-    // A key that fails here could not remove the lock of `forget`, which would shut out all backups.
-    await restic.run(['unlock'])
-    if (ids.length > 0) await restic.run(['forget', ...ids])
-  } catch (error) {
-    if (hasCode(error, 'denied')) return false
-    throw error
-  }
+  if (ids.length > 0 && !(await tryToDelete(['forget', ...ids], restic))) return false
   if ((await restic.list()).some(({ id }) => ids.includes(id)))
     throw new CommandError('failed', 'the storage still has what it was told to delete')
   return true
@@ -58,11 +47,13 @@ const forgetIndexes = async (ids: readonly string[], restic: Restic): Promise<bo
 /** The indexes go first, so that a backup is never listed without its parts. */
 const removeSnapshots = async (
   obsolete: readonly ResticSnapshot[],
+  isUnlocked: boolean,
   restic: Restic,
 ): Promise<string> => {
   const indexes = obsolete.filter((each) => fileOf(each) === INDEX_FILE).map(({ id }) => id)
   const parts = obsolete.map(({ id }) => id).filter((id) => !indexes.includes(id))
-  if (!(await forgetIndexes(indexes, restic)))
+  // A key that cannot unlock could not remove the lock of `forget`, which would shut out all backups.
+  if (!isUnlocked || !(await forgetIndexes(indexes, restic)))
     return 'old backups stay, because the key may not delete them'
   if (parts.length > 0) await restic.run(['forget', ...parts])
   // `forget --prune` would also remove the data of a snapshot that it has failed to remove.
@@ -77,10 +68,11 @@ export const applyRetention = async (
   { restic, settings: { keep }, err }: RepositoryContext,
 ): Promise<void> => {
   try {
-    const all = await restic.list()
+    // It removes only the locks of programs that have died.
+    const [all, isUnlocked] = await Promise.all([restic.list(), tryToDelete(['unlock'], restic)])
     if (keep === 'all') return
     const obsolete = findObsoleteSnapshots(all, { series, latest, keep, now: Date.now() })
-    if (obsolete.length > 0) err.line(await removeSnapshots(obsolete, restic))
+    if (obsolete.length > 0) err.line(await removeSnapshots(obsolete, isUnlocked, restic))
   } catch (cause) {
     const what = keep === 'all' ? 'listed' : 'removed'
     if (!hasCode(cause, 'locked'))

@@ -5,7 +5,7 @@ import type { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import * as v from 'valibot'
 import { SerfnodeError } from '../../../lib/errors.ts'
-import { deadlineSignal, waitAtMost } from '../../../lib/time.ts'
+import { deadlineSignal, pause, waitAtMost } from '../../../lib/time.ts'
 import type { BackupSettings } from '../../../spec/service/backup.ts'
 import type { OperationContext } from '../../context.ts'
 import { type ResticSnapshot, ResticSnapshotSchema } from '../backup-catalog.ts'
@@ -19,6 +19,8 @@ export class ResticError extends SerfnodeError<
 
 /** restic would try a server that does not answer for a quarter of an hour. */
 const OPEN_TIMEOUT_MS = 45_000
+/** Each start of restic spends half a second on its key, so only one that is this late gets help. */
+const LATE_MS = 3_000
 /** How long a storage may stall or fail, while a dump holds its locks. */
 const PATIENCE_MS = 180_000
 /** For restic to remove its lock. */
@@ -89,7 +91,7 @@ const toResticError = (
 ): ResticError => {
   const known = FAILURES[code ?? 0]
   if (known) return new ResticError(...known)
-  if (command === 'cat')
+  if (command === 'cat' || command === 'snapshots')
     return new ResticError('failed', `cannot open the repository: ${cause || 'no answer'}`)
   const outcome = isLate ? 'did not finish in time' : 'has failed'
   return new ResticError('failed', `restic ${command} ${outcome}${cause && `: ${cause}`}`)
@@ -113,7 +115,9 @@ export const openRestic = (
   stop: AbortSignal,
   { env, err }: Pick<OperationContext, 'env' | 'err'>,
   patienceMs = PATIENCE_MS,
+  lateMs = LATE_MS,
 ) => {
+  let hasOpened = false
   const start = (args: readonly string[], signal = stop) => {
     signal.throwIfAborted()
     const child: ChildProcess = spawn('restic', [...access.options, ...args], {
@@ -126,12 +130,14 @@ export const openRestic = (
       for (const pipe of child.stdio.slice(3)) pipe?.destroy()
     }
     signal.addEventListener('abort', end)
-    let failure: ResticError | undefined
-    const giveUp = (fault: ResticFault, cause: string): void => {
+    let failure: unknown
+    const fail = (error: unknown): void => {
       if (failure) return
-      failure = new ResticError(fault, describeFault(fault, args[0], cause))
+      failure = error
       end()
     }
+    const giveUp = (fault: ResticFault, cause: string): void =>
+      fail(new ResticError(fault, describeFault(fault, args[0], cause)))
     let errors = ''
     const unreadable: string[] = []
     const readFault = createFaultReader(args[0], patienceMs)
@@ -149,6 +155,7 @@ export const openRestic = (
       )
       child.once('close', (code) => {
         signal.removeEventListener('abort', end)
+        hasOpened ||= code === 0
         if (failure) reject(failure)
         else if (code !== 0)
           reject(toResticError(args[0], code, signal.aborted, explainResticOutput(errors, access)))
@@ -159,12 +166,29 @@ export const openRestic = (
     exited.catch(() => {
       // Each caller awaits it, but only after the output.
     })
-    return { child, output: child.stdout as Readable, exited, end, giveUp }
+    return { child, output: child.stdout as Readable, exited, end, fail, giveUp }
   }
 
   const run = async (args: readonly string[], signal?: AbortSignal): Promise<string> => {
     const { output, exited } = start(args, signal)
     return (await Promise.all([text(output), exited]))[0]
+  }
+
+  const open = (signal: AbortSignal) =>
+    run(['cat', 'config', '--no-lock'], deadlineSignal(OPEN_TIMEOUT_MS, signal))
+
+  /** Runs `help` beside a command that is late, and fails the command with its error. The result calls that off. */
+  const helpIfLate = (
+    { exited, fail }: ReturnType<typeof start>,
+    help: (signal: AbortSignal) => Promise<unknown>,
+  ): (() => void) => {
+    const needless = new AbortController()
+    const [signal, callOff] = [AbortSignal.any([stop, needless.signal]), () => needless.abort()]
+    exited.then(callOff, callOff)
+    pause(lateMs, signal)
+      .then(() => help(signal))
+      .catch((error: unknown) => signal.aborted || fail(error))
+    return callOff
   }
 
   return {
@@ -175,8 +199,7 @@ export const openRestic = (
      * It fails if a snapshot cannot be read, since that may be the newest. `skipsUnreadable` makes that a warning.
      */
     list: async ({ skipsUnreadable = false } = {}): Promise<ResticSnapshot[]> => {
-      await run(['cat', 'config', '--no-lock'], deadlineSignal(OPEN_TIMEOUT_MS, stop))
-      const { output, exited } = start([
+      const listing = start([
         'snapshots',
         '--no-lock',
         '--json',
@@ -185,8 +208,9 @@ export const openRestic = (
         '--tag',
         `project=${access.project}`,
       ])
-      const json = await text(output)
-      await exited.catch((error: ResticError) => {
+      helpIfLate(listing, open)
+      const json = await text(listing.output)
+      await listing.exited.catch((error: ResticError) => {
         if (!skipsUnreadable || error.code !== 'unreadable') throw error
         err.line(error.message)
       })
@@ -224,7 +248,7 @@ export const openRestic = (
         '--stdin-filename',
         file,
       ]
-      const { child, output, exited, giveUp } = start([
+      const backup = start([
         'backup',
         '--json',
         '--quiet',
@@ -237,9 +261,15 @@ export const openRestic = (
         '--',
         ...FEEDER,
       ])
+      const { child, output, exited, giveUp } = backup
+      const onAsked = helpIfLate(backup, async (signal) => {
+        if (!hasOpened) await open(signal)
+        // It removes only the locks of programs that have died. If it cannot, the backup says what hinders it.
+        await Promise.allSettled([run(['unlock'], signal)])
+      })
       const summary = text(output)
       const onStall = () => giveUp('failed', 'the storage has stopped taking data')
-      const fed = feedRestic(child, source, { patienceMs, onStall })
+      const fed = feedRestic(child, source, { patienceMs, onAsked, onStall })
       // Whichever fails first is the cause. A source that hangs must not hide a failure of restic.
       await Promise.all([fed, exited]).catch(async (error: unknown) => {
         const wasEnded = child.killed

@@ -1,4 +1,4 @@
-// The program in the backup image: the scheduled job, or one step of a command.
+// The program in the backup image: the scheduled job, or the steps of a command.
 
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
@@ -22,7 +22,6 @@ import { dumpRecovered } from './dump-recovered.ts'
 import { createJobActions, findBackupJob } from './job-actions.ts'
 import { readWindows } from './read-archives.ts'
 import { replaceData } from './replace-data.ts'
-import { prepareRepository } from './repository.ts'
 import { openRestic } from './restic.ts'
 import { runScheduledBackup } from './scheduled-backup.ts'
 import { createScratchActions } from './scratch-actions.ts'
@@ -48,10 +47,8 @@ const ACTIONS: {
     return windows
   },
   dumpRecovered,
-  store: async (only, context) => {
-    await prepareRepository(context, { creates: false })
-    return storeBackup({ series: (await findBackupJob(context))?.series ?? 'none', only }, context)
-  },
+  store: async (only, context) =>
+    storeBackup({ series: (await findBackupJob(context))?.series ?? 'none', only }, context),
   copy: (request, context) =>
     loadScratchCopy(request, context.settings, createScratchActions(context)),
   importVolumes: ({ part, ...options }, context) =>
@@ -81,7 +78,7 @@ export const runWorker = (
   settingsFile: string | undefined,
   context: StreamingContext,
 ): Promise<number> =>
-  settingsFile === undefined ? answerRequest(context) : runJob(settingsFile, context)
+  settingsFile === undefined ? answerRequests(context) : runJob(settingsFile, context)
 
 /** An alert quotes the job's last line, so that has the whole outcome. */
 const runJob = async (file: string, context: StreamingContext): Promise<number> => {
@@ -96,7 +93,7 @@ const runJob = async (file: string, context: StreamingContext): Promise<number> 
   }
 }
 
-const answerRequest = async (context: StreamingContext): Promise<number> => {
+const answerRequests = async (context: StreamingContext): Promise<number> => {
   const send = (line: WorkerLine): void => context.out.print(JSON.stringify(line))
   const write = (text: string): void => send({ type: 'progress', text })
   const err = withWriter(context.err, write)
@@ -104,22 +101,25 @@ const answerRequest = async (context: StreamingContext): Promise<number> => {
   // The engine closes the input when the command has gone.
   const gone = new AbortController()
   lines.once('close', () => gone.abort())
-  const { value: first } = await lines[Symbol.asyncIterator]().next()
-  // Its sender has this engine's socket too, so the request needs no more than this.
-  const { action, request, settings, prefix }: WorkerMessage = JSON.parse(first)
-  try {
-    if (!Object.hasOwn(ACTIONS, action))
-      throw new CommandError('conflict', 'this command is older than the host; update it')
-    const signal = AbortSignal.any([context.signal, gone.signal])
-    const own = { ...context, engine: { prefix }, out: err, err, signal }
-    const result = await ACTIONS[action](
-      request as never,
-      await openContext(parseBackupSettings(settings), own),
-    )
-    send({ type: 'result', result })
-  } catch (error) {
-    const [text = '', hint] = formatError(error, err, prefix)
-    send({ type: 'error', text: text.replace(/^error: /, ''), hint })
+  for await (const line of lines) {
+    // Its sender has this engine's socket too, so the request needs no more than this.
+    const { action, request, settings, prefix }: WorkerMessage = JSON.parse(line)
+    try {
+      if (!Object.hasOwn(ACTIONS, action))
+        throw new CommandError('conflict', 'this command is older than the host; update it')
+      const signal = AbortSignal.any([context.signal, gone.signal])
+      const own = { ...context, engine: { prefix }, out: err, err, signal }
+      const result = await ACTIONS[action](
+        request as never,
+        await openContext(parseBackupSettings(settings), own),
+      )
+      send({ type: 'result', result, stays: true })
+    } catch (error) {
+      const [text = '', hint] = formatError(error, err, prefix)
+      send({ type: 'error', text: text.replace(/^error: /, ''), hint })
+      // Whatever the request has left running ends with this process.
+      break
+    }
   }
   return 0
 }

@@ -1,6 +1,7 @@
 // The copies of a replicated volume whose place a plain volume takes.
 
 import { isHostReachable } from '../../../connect/engine/host-engines.ts'
+import { allEnded } from '../../../lib/async.ts'
 import { CommandError } from '../../../lib/command-error.ts'
 import { shellQuote } from '../../../lib/strings.ts'
 import { setAsideVolume } from '../../../runtime/volumes/copies/copy-volumes.ts'
@@ -64,8 +65,13 @@ export const retireCopies = async (
   volumes: readonly string[] = [],
 ): Promise<void> => {
   const id = newTransferId()
-  for (const { host, name } of copies)
-    if (cluster.placement.hosts.some((each) => each.id === host))
-      await setAsideVolume(await openHostAccess(cluster, host), name, id)
+  const present = copies.filter(({ host }) =>
+    cluster.placement.hosts.some((each) => each.id === host),
+  )
+  await allEnded(
+    present.map(async ({ host, name }) =>
+      setAsideVolume(await openHostAccess(cluster, host), name, id),
+    ),
+  )
   await forgetVolumes(cluster.local, ({ name }) => isCopyOf(name, volumes))
 }

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { once } from 'node:events'
 import { PassThrough } from 'node:stream'
 import { describe, type TestContext, test } from 'node:test'
 import { requireHost } from '../../../../src/connect/nodes/find-host.ts'
@@ -9,12 +8,14 @@ import type { WorkerMessage } from '../../../../src/operations/backup/worker-pro
 import { requireProject } from '../../../../src/operations/project/find-project.ts'
 import { currentHost, olderHost } from '../../../cli/stocked-cluster.ts'
 import { loadProject } from '../../../spec/compose/load-project.ts'
+import { eventually } from '../../../support/eventually.ts'
 import { openShop } from '../../up/previewed-shop.ts'
 import { SETTINGS } from '../fixtures.ts'
 import { stockImages } from './stocked-images.ts'
 import { openStockedWorker } from './stocked-worker.ts'
 
 const EMPTY_LIST = { type: 'result', result: [] }
+const STAYS = { ...EMPTY_LIST, stays: true }
 
 /** The worker answers each message with the lines of `worker.answer`. */
 const open = async (t: TestContext) => {
@@ -24,26 +25,33 @@ const open = async (t: TestContext) => {
   const reports: { is_for_deploy: boolean }[] = []
   routes['/v1/images/obtained'] = ({ images }) => void reports.push(...images)
   const messages: WorkerMessage[] = []
+  /** One for each container. */
+  const inputs: PassThrough[] = []
   const worker = { answer: (): object[] => [EMPTY_LIST] }
   const attachContainer = async () => {
     const input = new PassThrough()
+    inputs.push(input)
     async function* output() {
-      messages.push(JSON.parse(`${await once(input, 'data')}`))
-      for (const line of worker.answer())
-        yield { stream: 'stdout', data: Buffer.from(`${JSON.stringify(line)}\n`) }
+      for await (const message of input) {
+        messages.push(JSON.parse(`${message}`))
+        const lines = worker.answer()
+        for (const line of lines)
+          yield { stream: 'stdout', data: Buffer.from(`${JSON.stringify(line)}\n`) }
+        if (!lines.includes(STAYS)) return
+      }
     }
     return { input, output: output() }
   }
   Object.assign(h1.docker, { attachContainer })
   const list = async () =>
     (await openWorker(SETTINGS, await requireHost(context), context))('list', {})
-  return { ...shop, reports, messages, worker, list }
+  return { ...shop, reports, messages, inputs, worker, list }
 }
 
 describe('a request to the worker', () => {
   test('shows its progress, resolves to its result, and leaves no container', async (t) => {
     const { worker, list, log, messages, reports, h1 } = await open(t)
-    worker.answer = () => [{ type: 'progress', text: 'reading\n' }, EMPTY_LIST]
+    worker.answer = () => [{ type: 'progress', text: 'reading\n' }, STAYS]
     assert.deepEqual(await list(), [])
     assert.deepEqual([log.at(-1), messages[0]?.settings], ['reading\n', SETTINGS])
     assert.deepEqual([h1.containers(), reports[0]?.is_for_deploy], [['serfnode-host'], false])
@@ -87,6 +95,33 @@ describe('opening a restore', () => {
       messages.map(({ settings }) => settings.project),
       ['shop', 'shop', 'shop', 'staging'],
     )
+  })
+
+  test('uses one container for its requests, and another beside it or after its end', async (t) => {
+    const { context, worker, inputs, h1 } = await open(t)
+    const { source, close } = await openRestore(await load('shop'), {}, context)
+    const list = () => source('list', {})
+    worker.answer = () => [STAYS]
+    await list()
+    await list()
+    assert.equal(inputs.length, 1)
+    inputs[0]?.end()
+    await eventually(() => assert.deepEqual(h1.containers(), ['serfnode-host']))
+    await list()
+    await Promise.all([list(), list()])
+    assert.equal(inputs.length, 3)
+    await close()
+    assert.deepEqual(h1.containers(), ['serfnode-host'])
+  })
+
+  test('keeps no container that has failed, or that answers only once', async (t) => {
+    const { context, worker, h1 } = await open(t)
+    const { source } = await openRestore(await load('shop'), {}, context)
+    for (const lines of [[{ type: 'error', text: 'it is locked' }, STAYS], [EMPTY_LIST]]) {
+      worker.answer = () => lines
+      await Promise.allSettled([source('list', {})])
+      assert.deepEqual(h1.containers(), ['serfnode-host'])
+    }
   })
 
   test('looks for left data of the project that gets the backup', async (t) => {

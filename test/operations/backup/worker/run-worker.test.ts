@@ -33,12 +33,16 @@ const open = async (t: TestContext, restic = EMPTY_REPOSITORY) => {
   replaceBuiltin(t, files, 'writeFile', async (...args: unknown[]) => written.push(args))
   const context = { ...shop.context, env: { PATH: `${cwd}:${process.env['PATH']}` } }
   const stdin = new PassThrough()
-  const ask = async (action: string, request: object, settings: object = SETTINGS) => {
+  const ask = async (action: string, request: object, settings: object = SETTINGS, times = 1) => {
     const lines: WorkerLine[] = []
-    const out = createScreen({ write: (line: string) => lines.push(JSON.parse(line)) } as never, {})
-    stdin.write(`${JSON.stringify({ action, request, settings, prefix: 'serfnode' })}\n`)
-    await runWorker(undefined, { ...context, stdin, out }).finally(() => stdin.end())
-    assert.ok(lines.slice(0, -1).every(({ type }) => type === 'progress'))
+    const write = (line: string): void => {
+      lines.push(JSON.parse(line))
+      if (lines.filter(({ type }) => type === 'result').length === times) stdin.end()
+    }
+    const message = `${JSON.stringify({ action, request, settings, prefix: 'serfnode' })}\n`
+    stdin.write(message.repeat(times))
+    await runWorker(undefined, { ...context, stdin, out: createScreen({ write } as never, {}) })
+    assert.ok(lines.slice(0, -times).every(({ type }) => type === 'progress'))
     return { lines, answer: lines.at(-1) as { type: string; text: string; result?: never } }
   }
   const runJob = (settings: object) => {
@@ -53,8 +57,14 @@ describe('the worker of a command', () => {
   test('has the secrets in their own folder, and answers with the result', async (t) => {
     const { ask, written } = await open(t)
     const { answer } = await ask('list', {}, { ...SETTINGS, secrets: { '../key': 'text' } })
-    assert.deepEqual(answer, { type: 'result', result: [] })
+    assert.deepEqual(answer, { type: 'result', result: [], stays: true })
     assert.deepEqual(written, [['/run/secrets/key', 'text', { mode: 0o600 }]])
+  })
+
+  test('answers one request after the other', async (t) => {
+    const { ask, calls } = await open(t)
+    assert.equal((await ask('list', {}, SETTINGS, 2)).lines.length, 2)
+    assert.equal(calls().match(/^snapshots/gm)?.length, 2)
   })
 
   test('sends its progress, and what it has saved', async (t) => {
@@ -66,7 +76,8 @@ describe('the worker of a command', () => {
   })
 
   test('creates no repository to save into', async (t) => {
-    const { ask, calls } = await open(t, 'exit 10')
+    const { ask, calls, place } = await open(t, 'exit 10')
+    await place('shop/db/1')
     assert.equal((await ask('store', SAVE)).answer.type, 'error')
     assert.doesNotMatch(calls(), /^init/m)
   })
