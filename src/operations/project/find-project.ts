@@ -31,6 +31,7 @@ export const toLoadOptions = (options: ProjectOptions) => ({
 type ProjectRequest = ProjectSelection & {
   /** Runs `x-serfnode.env_command`. Only for a command that creates containers, and no dry run. */
   runsEnvCommand?: boolean
+  neededKey?: readonly string[]
 }
 
 const readProject = (

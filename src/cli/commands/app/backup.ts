@@ -68,7 +68,11 @@ export const backupLs = defineCommand<ProjectOptions & { json?: boolean; windows
   runsIn: 'anywhere',
   run: async ({ json, windows: isOnlyWindows, ...options }, context) => {
     const { out, err } = context
-    const project = await requireProject(options, context, 'backup ls', { runsEnvCommand: true })
+    const project = await requireProject(options, context, 'backup ls', {
+      runsEnvCommand: true,
+      skipsEnvFiles: true,
+      neededKey: ['x-serfnode', 'backup'],
+    })
     const [settings, host] = [await requireBackupSettings(project), await findOrStartHost(context)]
     const worker = await openWorker(settings, host, context)
     const services = settings.archived ?? []

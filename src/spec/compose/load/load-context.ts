@@ -17,7 +17,9 @@ export type LoadContext = {
   relativePaths: Set<string>
   read: FileReader
   diagnostics: Diagnostics
-  /** Only in a project with an `env_command`. */
+  /** For a command that uses only this key: elsewhere, unset variables get placeholders. */
+  neededKey?: readonly string[] | undefined
+  /** Only in a project with an `env_command`, or with `neededKey`. */
   commandVariables?: CommandVariables | undefined
 }
 

@@ -29,7 +29,8 @@ export const loadFile = async (file: string, context: LoadContext): Promise<Comp
 }
 
 /** Warns once about each variable that is not set. */
-const createInterpolator = ({ variables, isRaw, diagnostics, commandVariables }: LoadContext) => {
+const createInterpolator = (context: LoadContext) => {
+  const { variables, isRaw, diagnostics, commandVariables, neededKey } = context
   const unset = new Set<string>()
   const interpolateNode = (node: SourceNode, path: KeyPath): SourceNode => {
     if (typeof node.value !== 'string')
@@ -43,7 +44,8 @@ const createInterpolator = ({ variables, isRaw, diagnostics, commandVariables }:
     const seen = new Map<string, VariableState>()
     const lookup = recordLookups(lookUpIn(variables), seen)
     const isIdentity = commandVariables !== undefined && isIdentityKey(path)
-    const fill = isIdentity ? undefined : findPlaceholder(commandVariables)
+    const isNeeded = neededKey?.every((key, index) => key === path[index])
+    const fill = isIdentity || isNeeded ? undefined : findPlaceholder(commandVariables)
     const placeholder =
       fill &&
       ((name: string): string => {
@@ -52,7 +54,7 @@ const createInterpolator = ({ variables, isRaw, diagnostics, commandVariables }:
       })
     const result = interpolate(node.value, { lookup, onUnset, placeholder })
     const refuse = (problem: string): SourceNode => {
-      const advice = isIdentity ? `; ${NOT_FROM_COMMAND}` : ''
+      const advice = isIdentity && !neededKey ? `; ${NOT_FROM_COMMAND}` : ''
       diagnostics.problem({ ...node.at, message: `${path.join('.')}: ${problem}${advice}` })
       return node
     }

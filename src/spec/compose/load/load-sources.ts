@@ -19,7 +19,7 @@ export type SourceOptions = LocateOptions & {
   readFile: ReadFile
   /** Without it, `env_command` is not run, and unset variables get placeholders. */
   runEnvCommand?: RunEnvCommand | undefined
-}
+} & Pick<LoadContext, 'neededKey'>
 
 /** The files of a project, merged but not yet validated. */
 export type ProjectSources = ProjectLocation & {
@@ -33,7 +33,7 @@ export type ProjectSources = ProjectLocation & {
  * @throws ConfigError if `env_command` is to be run, and it fails or the files cannot be loaded.
  */
 export const loadSources = async (
-  options: SourceOptions,
+  { neededKey, ...options }: SourceOptions,
   { isRaw = false } = {},
 ): Promise<ProjectSources | undefined> => {
   const common = { ...options, isRaw, read: createFileReader(options.readFile) }
@@ -42,9 +42,9 @@ export const loadSources = async (
   const probe = { ...common, ...trackCommandVariables(silent, undefined) }
   const before = (await mentionsEnvCommand(probe)) ? await readSources(probe) : undefined
   const node = before && findEnvCommandNode(before.root)
-  if (!before || !node) return readSources(common)
-  if (!options.runEnvCommand)
-    return readSources({ ...common, ...trackCommandVariables(options.diagnostics, undefined) })
+  const withPlaceholders = { ...common, ...trackCommandVariables(options.diagnostics, undefined) }
+  if (!before || !node) return readSources(neededKey ? { ...withPlaceholders, neededKey } : common)
+  if (!options.runEnvCommand) return readSources(withPlaceholders)
   silent.throwIfAny()
   const output = await options.runEnvCommand(toEnvCommand(node, before.directory))
   const shell = Object.entries(options.env).filter(([, value]) => value !== undefined)
@@ -70,8 +70,11 @@ const mentionsEnvCommand = async (options: ReadOptions): Promise<boolean> => {
 }
 
 const readSources = async (options: ReadOptions): Promise<ProjectSources | undefined> => {
-  const { home, diagnostics, read, isRaw, commandVariables } = options
-  const location = await locateProject(options)
+  const { home, diagnostics, read, isRaw, commandVariables, neededKey } = options
+  // The needed key may use any line of `.env`.
+  const location = await locateProject(
+    neededKey ? { ...options, commandVariables: undefined } : options,
+  )
   const { files, directory } = location
   if (files.length === 0) return undefined
   const unnamed = {
@@ -83,6 +86,7 @@ const readSources = async (options: ReadOptions): Promise<ProjectSources | undef
     read,
     diagnostics,
     commandVariables,
+    neededKey,
   }
   const name = await findProjectName(options.name, files, unnamed)
   const variables = { ...location.variables, COMPOSE_PROJECT_NAME: name }
