@@ -96,7 +96,7 @@ export async function* readDump(
 
 /** A database that has just started may be healthy while only the server of its first start runs. */
 const awaitDatabase = async (service: string, context: WorkerContext) => {
-  const polling = { timeoutMs: ELECTION_MS, intervalMs: 1_000, signal: context.signal }
+  const polling = { timeoutMs: ELECTION_MS, intervalMs: 250, signal: context.signal }
   const find = () => findContainer(service, context, { writes: true })
   const container =
     (await pollUntil(() => find().catch(() => undefined), polling)) ?? (await find())

@@ -2,6 +2,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { CommandError } from '../../../lib/command-error.ts'
+import { deadlineSignal, untilAborted } from '../../../lib/time.ts'
 import { readFolderKind } from '../../../runtime/volumes/copies/read-folder.ts'
 import { formatSize } from '../../../spec/units.ts'
 import { listVolumes } from '../../../views/diagnosis/custody-notes.ts'
@@ -10,6 +11,7 @@ import { archiveSets, inspectSet } from '../../volumes/archives/export-sets.ts'
 import { type ArchivedSet, listArchivedNames } from '../../volumes/archives/manifest.ts'
 import {
   listEntries,
+  type Snapshot,
   type SnapshotSource,
   takeSnapshot,
 } from '../../volumes/archives/take-snapshot.ts'
@@ -188,6 +190,27 @@ const inspectSources = async (
   return { hosts, sets, paths, missing }
 }
 
+/** A key that cannot delete cannot renew a lock either, so restic does not hold one throughout a long copy. */
+const HEAD_START_MS = 10_000
+
+/** restic opens the repository while the copy is made. */
+const storeWhenTaken = (
+  file: string,
+  read: (snapshot: Snapshot) => AsyncIterable<Uint8Array>,
+  taken: Promise<Snapshot>,
+  store: Store,
+): ReturnType<Store> => {
+  const late = deadlineSignal(HEAD_START_MS)
+  async function* readUnlessLate() {
+    yield* read(
+      await Promise.race([taken, untilAborted(late).then(() => Promise.reject(late.reason))]),
+    )
+  }
+  return store(file, readUnlessLate()).catch(async (error: unknown) =>
+    late.aborted && error === late.reason ? store(file, read(await taken)) : Promise.reject(error),
+  )
+}
+
 const storeFiles = async (
   sources: Sources,
   store: Store,
@@ -196,7 +219,12 @@ const storeFiles = async (
   const { project } = context.settings
   const { hosts, sets, paths, missing } = await inspectSources(sources, context)
   const parts: BackupPart[] = []
-  const snapshot = await takeSnapshot(hosts, context)
+  const ended = new AbortController()
+  const signal = AbortSignal.any([context.signal, ended.signal])
+  const taken = takeSnapshot(hosts, { ...context, signal })
+  // One that fails discards itself, and fails the first part.
+  const toDiscard = taken.catch(() => undefined)
+  const archive = (snapshot: Snapshot) => archiveSets(snapshot, { project, sets, omitted: [] })
   try {
     if (sets.length > 0)
       parts.push({
@@ -206,11 +234,12 @@ const storeFiles = async (
           services: listOwners(set),
           volumes: listArchivedNames({ sets: [set] }),
         })),
-        ...(await store(`${project}.tar`, archiveSets(snapshot, { project, sets, omitted: [] }))),
+        ...(await storeWhenTaken(`${project}.tar`, archive, taken, store)),
       })
     for (const { path, services, host, hostName, entry } of paths) {
       const file = `${path.replace(/^\.?\//, '').replace(/[^\w.-]/g, '_')}@${hostName}.tar`
-      const stored = await store(file, requireWholeTar(snapshot.read(entry, { host })))
+      const read = (snapshot: Snapshot) => requireWholeTar(snapshot.read(entry, { host }))
+      const stored = await storeWhenTaken(file, read, taken, store)
       parts.push({
         type: 'path',
         services,
@@ -221,7 +250,8 @@ const storeFiles = async (
       })
     }
   } finally {
-    await snapshot.discard()
+    ended.abort()
+    await (await toDiscard)?.discard()
   }
   return { parts, missing }
 }

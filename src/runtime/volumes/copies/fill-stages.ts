@@ -38,8 +38,11 @@ export const fillStages = async (
   notes?: { base: number | undefined },
 ) => {
   const pairs = request.volumes.map((name, index) => [name, stages[index] ?? ''].map(volumePath))
-  const bytes = await workspace.size(request.volumes)
-  await workspace.assertRoom(stages[0] ?? '', bytes - (await workspace.size(stages)))
+  const [bytes, staged] = await Promise.all([
+    workspace.size(request.volumes),
+    workspace.size(stages),
+  ])
+  await workspace.assertRoom(stages[0] ?? '', bytes - staged)
   const withNotes = (pair: string[], index: number): string[] =>
     notes ? [...pair, notesPath(stages[index] ?? ''), `${notes.base ?? ''}`] : pair
   await stageLive(workspace, pairs.map(withNotes))

@@ -31,11 +31,12 @@ export const startPauseGuard = async (
   const overrunAt = performance.now() + maxPauseMs
   const command = [GUARD_SCRIPT, `${maxPauseMs / 1000}`, `${PATIENCE_MS / 1000}`, ...ids]
   const binds = ['/sys/fs/cgroup:/cgroup']
-  const guard = await startGuard(engine, { purpose: 'unpause', command, binds }, signal)
+  const spec = { purpose: 'unpause', command, binds }
+  const guard = ids.length > 0 ? await startGuard(engine, spec, signal) : undefined
   let isLeftToGuard = false
   const leaveToGuard = (): void => {
     isLeftToGuard = true
-    guard.detach()
+    guard?.detach()
   }
   const awaitAnswer = <Answer>(answer: Promise<Answer>): Promise<Answer> => {
     const timer = setTimeout(leaveToGuard, PATIENCE_MS)
@@ -54,7 +55,7 @@ export const startPauseGuard = async (
       if (results.some(({ status }) => status === 'rejected')) leaveToGuard()
     },
     close: async (): Promise<void> => {
-      if (!isLeftToGuard) await guard.close()
+      if (!isLeftToGuard) await guard?.close()
     },
   }
 }

@@ -13,6 +13,7 @@ import { tarOf } from '../../volumes/archives/stocked-archives.ts'
 import { mount, service } from '../fixtures.ts'
 import { createFakeRestic, losePaths, openStockedWorker, skipPauses } from './stocked-worker.ts'
 
+const SNAPSHOT = '/v1/volumes/snapshot-set'
 const NOTHING = { dumps: [], paths: [], sets: [] }
 
 /** `db` has a dump, and `web` a volume and a folder. */
@@ -124,6 +125,21 @@ describe('a backup', () => {
       ],
     )
     assert.deepEqual(missing, [])
+  })
+
+  test('starts restic beside the copy, and anew after one that takes long', async (t) => {
+    const [shop, original] = [await openShop(t), setTimeout]
+    const [store, copy] = [t.mock.method(shop.restic, 'store'), shop.routes[SNAPSHOT]!]
+    t.mock.method(globalThis, 'setTimeout', (act: () => void, ms: number) =>
+      original(act, ms === 10_000 && store.mock.callCount() === 0 ? 0 : ms),
+    )
+    shop.routes[SNAPSHOT] = async (...args) => {
+      await assert.rejects(async () => store.mock.calls[0]?.result)
+      return copy(...args)
+    }
+    const { parts } = await shop.store({ ...NOTHING, paths: ['./uploads'] })
+    assert.deepEqual([shop.files(), shop.clock.ms], [['uploads@h1.tar', 'index.json'], 0])
+    await verifyParts(parts, shop.context)
   })
 
   test('gets no id and no index if there is nothing to store', async (t) => {
