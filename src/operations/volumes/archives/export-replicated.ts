@@ -24,11 +24,13 @@ export const exportReplicated = async (
   const { sets } = await cluster.local.get('/v1/volumes/sets')
   const set = sets.find(({ volumes }) => volumes[0]?.name === name)
   if (!set?.replicated) throw unmountedError(name)
-  const service = set.volumes[0]?.service ?? ''
-  const others = sets
-    .filter((each) => each !== set && each.services.includes(service))
-    .flatMap(({ volumes }) => volumes.map((each) => describeVolume(each.name)))
-  warnOfOtherVolumes(others, service, context)
+  const isUser = (service: string): boolean => set.services.includes(service)
+  const others = sets.filter((each) => each !== set && each.services.some(isUser))
+  warnOfOtherVolumes(
+    others.flatMap(({ volumes }) => volumes.map((each) => describeVolume(each.name))),
+    others[0]?.services.find(isUser),
+    context,
+  )
   const source = { access: await openHostAccess(cluster, set.host), volumes: listEntries(set) }
   return readSnapshot(new Map([[set.host, source]]), context, ({ read }) => read(name, {}))
 }

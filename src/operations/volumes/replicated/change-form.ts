@@ -131,7 +131,7 @@ const prepareAdoption = async (
   if (!plain && !isBegun)
     throw new CommandError('conflict', `volume ${volume} is gone from ${access.name}`)
   const keeper = specs[copyService(key)]
-  if (keeper) await sendKeeperImage(keeper, volume, cluster, { progress, context })
+  if (keeper) await sendKeeperImage(keeper, volume, used, { progress, context })
 
   return async () => {
     progress.update(`making ${volume} on ${access.name} its first copy`)

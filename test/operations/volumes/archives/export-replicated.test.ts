@@ -20,12 +20,12 @@ const open = async (t: TestContext) => {
 }
 
 describe('a replicated volume', () => {
-  test('is exported by its name, through the mount of a host, with a warning of what its service has besides', async (t) => {
+  test('is exported by its name, through the mount of a host, with a warning of what any of its users has besides', async (t) => {
     const { succeed, stock, sets, routes, helpers, exported } = await open(t)
     await stock('h1', 'shop/db', 'shop_data')
     await stock('h1', 'shop/web', 'shop_cache')
-    const set = setOf({ name: 'shop_files', service: 'shop/web', labels: {} })
-    sets.sets.push({ ...set, host: 'h2', replicated: 'files' })
+    const set = setOf({ name: 'shop_files', service: 'shop/app', labels: {} })
+    sets.sets.push({ ...set, services: ['shop/app', 'shop/web'], host: 'h2', replicated: 'files' })
     const asked: string[] = []
     const snapshot = routes['/v1/volumes/snapshot-set']!
     routes['/v1/volumes/snapshot-set'] = ({ volumes, ...request }, closed) => {
@@ -65,6 +65,7 @@ describe('a replicated volume', () => {
     const { refuses, save } = await open(t)
     save(await tarOf('.', 'rows'))
     await refuses(`volume export ${COPY} -o b.tar`, /export shop_files instead/)
+    await refuses('volume export a;b.copy.1 -o b.tar', /export 'a;b' instead/)
     await refuses(`volume import ${COPY} a.tar`, /import shop_files instead/)
     await refuses(`volume rm ${COPY} --yes`, /remove x-serfnode.replicated/)
   })

@@ -101,16 +101,17 @@ describe('a plain volume that gets copies', () => {
   })
 
   test('has the image of its copies on all hosts before its users stop, or is refused', async (t) => {
-    const { change, refuses, routes, sets, posts } = await open(t)
+    const { change, refuses, routes, h2, posts } = await open(t)
     const keeper = { image: 'copy', image_id: 'a', image_mark: 'b', image_arch: 'amd64' }
     const adopt = () =>
       change({ type: 'adopt', host: 'h2' }, toUser(true), { 'files-copy': keeper })
     routes['/v1/images/fetch'] = ({ self }) =>
       self === 'h2' ? Promise.reject(new Error('no space')) : undefined
     await refuses(adopt, /h2 is not ready for shop_files.*no space/)
-    Object.assign(sets.architectures, { h2: 'arm64' })
+    const version = { ...(await h2.docker.version()), Arch: 'arm64' }
+    t.mock.method(h2.docker, 'version', async () => version)
     await refuses(adopt, /need 3 hosts with the processor amd64/)
-    Object.assign(sets.architectures, { h2: 'amd64' })
+    version.Arch = 'amd64'
     routes['/v1/images/fetch'] = ({ self: _, ...image }) => assert.deepEqual(image, keeper)
     posts.length = 0
     await adopt()
