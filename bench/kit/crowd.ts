@@ -23,17 +23,13 @@ type Crowd = {
 }
 
 /** Prepares many members as plain processes, without Docker. They leave nothing behind. */
-export const openCrowd = async (
-  context: ScenarioContext,
-  count: number,
-  source = IMAGE,
-): Promise<Crowd> => {
+export const openCrowd = async (context: ScenarioContext, count: number): Promise<Crowd> => {
   checkMachine()
   const { cluster } = context
   const folder = mkdtempSync(join(cluster.folder, 'crowd-'))
   // This container is never started: only its files are used.
   const image = cluster.container(basename(folder))
-  await docker('create', '--name', image, '--label', `${TEST_LABEL}=${cluster.cluster}`, source)
+  await docker('create', '--name', image, '--label', `${TEST_LABEL}=${cluster.cluster}`, IMAGE)
   const program = ['--import', import.meta.resolve('tsx'), join(ROOT, 'bench/crowd/main.ts')]
   const child = spawn(
     'unshare',

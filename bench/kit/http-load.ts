@@ -1,6 +1,5 @@
 import { join } from 'node:path'
 import { docker } from '../../test/support/docker.ts'
-import { IMAGE } from '../../test/support/images.ts'
 import type { LoadResult } from '../http-load/main.ts'
 import { bundleProgram } from './fake-serf.ts'
 import { nodeFile, startNodes } from './nodes.ts'
@@ -32,8 +31,8 @@ const startLoad = async (
 }
 
 /** Starts three nodes whose catalog keeps changing. Returns a function that loads the API of one. */
-export const openHttpLoad = async (context: ScenarioContext, image = IMAGE) => {
-  const [target, other] = await startNodes(context, ['one', 'two', 'three'], nodeFile('app'), image)
+export const openHttpLoad = async (context: ScenarioContext) => {
+  const [target, other] = await startNodes(context, ['one', 'two', 'three'], nodeFile('app'))
   const program = await bundleProgram('http-load/main.ts', join(context.cluster.folder, 'load'))
   // One shell loop: a `docker exec` per change would cost more than what is measured.
   const change = `i=0; while serf tags -set bench=$i; do i=$((i+1)); sleep ${CHANGE_S}; done`

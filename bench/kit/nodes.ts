@@ -1,5 +1,5 @@
 import { docker, TEST_LABEL } from '../../test/support/docker.ts'
-import { BASE, IMAGE } from '../../test/support/images.ts'
+import { BASE } from '../../test/support/images.ts'
 import { findHostsFile, lookupAddress } from './hosts-file.ts'
 import type { ScenarioContext } from './scenario.ts'
 import { until } from './until.ts'
@@ -18,11 +18,10 @@ export const startNodes = async (
   { cluster, signal }: Pick<ScenarioContext, 'cluster' | 'signal'>,
   roles: readonly string[],
   yml = nodeFile('app'),
-  image = IMAGE,
 ): Promise<RunningNode[]> => {
   const nodes: RunningNode[] = []
   for (const role of roles) {
-    const container = await cluster.start(role, { role, yml, image })
+    const container = await cluster.start(role, { role, yml })
     const hostsFile = await findHostsFile(container)
     nodes.push({ role, container, child: cluster.child(role, 'app'), hostsFile })
   }

@@ -1,4 +1,6 @@
-import { renderFigures } from '../report/table.ts'
+import type { Unit } from '../report/figure.ts'
+import { formatValue } from '../report/format-value.ts'
+import { renderFigures, renderTable } from '../report/table.ts'
 import { countTargets, type SavedResults, selectScenarios } from './results.ts'
 import { type FigureSection, SECTIONS } from './sections.ts'
 
@@ -27,6 +29,30 @@ const renderMissedTargets = (saved: SavedResults): string => {
   return `**Missed targets**, ${missed} of ${total}, are in these tables:\n\n${links.join('\n')}`
 }
 
+const SECONDS: Partial<Record<Unit, number>> = { s: 1, ms: 1e-3 }
+const LISTED_GAPS = 15
+
+/** The figures in which a user waits longest beyond the time of the peer. */
+export const renderGaps = (saved: SavedResults): string => {
+  const gaps = saved.results
+    .flatMap(({ figures }) => figures)
+    .flatMap(({ name, unit, median, plain }) => {
+      const factor = SECONDS[unit]
+      if (factor === undefined || median === undefined || plain?.median === undefined) return []
+      return { name, peer: plain.what, ours: median * factor, theirs: plain.median * factor }
+    })
+    .map((gap) => ({ ...gap, lost: gap.ours - gap.theirs }))
+    .sort((a, b) => b.lost - a.lost)
+  const rows = gaps.slice(0, LISTED_GAPS).map(({ name, peer, lost, ours, theirs }) => {
+    return [name, formatValue(lost, 's'), formatValue(ours, 's'), peer, formatValue(theirs, 's')]
+  })
+  return [
+    '## The largest gaps',
+    'The medians of all tables, by the seconds that a user waits longer than with the peer. A peer often does less, as its name says.',
+    renderTable(['figure', 'lost', 'median', 'compared with', 'its median'], rows),
+  ].join('\n\n')
+}
+
 const renderSection = (section: FigureSection, saved: SavedResults): string => {
   const { title, scenarios, about, onlyTargets } = section
   const figures = selectScenarios(saved, scenarios)
@@ -39,5 +65,5 @@ const renderSection = (section: FigureSection, saved: SavedResults): string => {
 /** Renders bench/figures.md. */
 export const renderFiguresPage = (saved: SavedResults): string => {
   const sections = SECTIONS.map((section) => renderSection(section, saved))
-  return `${[INTRO, renderMissedTargets(saved), ...sections].join('\n\n')}\n`
+  return `${[INTRO, renderMissedTargets(saved), renderGaps(saved), ...sections].join('\n\n')}\n`
 }

@@ -10,7 +10,7 @@ export type FigureSection = {
 export const SECTIONS: readonly FigureSection[] = [
   {
     title: 'An idle node',
-    scenarios: ['idle', 'idle-host', 'idle-release'],
+    scenarios: ['idle', 'idle-host'],
     about:
       "Memory is what the kernel charges to the container, without cache. RSS also has the programs' files, and counts shared memory once per process; PSS divides it among the processes. CPU is in percent of one core.",
   },
@@ -54,9 +54,21 @@ export const SECTIONS: readonly FigureSection[] = [
   },
   {
     title: 'Compose services on one host',
-    scenarios: ['services', 'commands', 'down', 'ssh', 'dead-first-host', 'node-list'],
+    scenarios: ['services', 'down', 'dead-first-host', 'node-list'],
     about:
       '[`serfnode up`](../docs/deploy/compose-file.md) and Docker Compose start the same file on one host. The command runs from the files of its package.',
+  },
+  {
+    title: 'Commands on a host',
+    scenarios: ['commands'],
+    about:
+      'Each command is timed as a whole, on a small project and on one ten times as large. Where Compose has no such command, the peer is the nearest plain one.',
+  },
+  {
+    title: 'Commands from a laptop',
+    scenarios: ['laptop'],
+    about:
+      'The same commands over ssh, with round trips of 50 ms. Their peer runs on the host, through one login of ssh.',
   },
   {
     title: 'Compose networks',
@@ -84,14 +96,8 @@ export const SECTIONS: readonly FigureSection[] = [
     onlyTargets: true,
   },
   {
-    title: 'Speed beside an earlier release',
-    scenarios: ['http-release', 'crowd-release', 'up-release'],
-    about:
-      'The same machine can be twice as fast on one day as on another, so only a comparison in one run tells the code from the machine.',
-  },
-  {
     title: 'HTTPS by host name',
-    scenarios: ['ingress', 'ingress-release'],
+    scenarios: ['ingress'],
     about:
       'Three hosts serve a site, and a fourth visits it. All share the CPUs of one machine, so their proxies also compete when they load a new route.',
   },

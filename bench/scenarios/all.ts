@@ -4,7 +4,7 @@ import { agent } from './agent.ts'
 import { backup, backupFiles } from './backup.ts'
 import { bursts } from './bursts.ts'
 import { child } from './child.ts'
-import { commands } from './commands.ts'
+import { commands, laptop } from './commands.ts'
 import { consul } from './consul.ts'
 import { crowd } from './crowd.ts'
 import { dashboard } from './dashboard.ts'
@@ -25,11 +25,9 @@ import { hostCost, hundredHosts } from './host-cost.ts'
 import { hostKilled } from './host-killed.ts'
 import { http } from './http.ts'
 import { idle, idleHost } from './idle.ts'
-import { idleRelease } from './idle-release.ts'
 import { image } from './image.ts'
 import { imageUpdate } from './image-update.ts'
 import { ingress } from './ingress.ts'
-import { ingressRelease } from './ingress-release.ts'
 import { join } from './join.ts'
 import { keys } from './keys.ts'
 import { largeCluster } from './large-cluster.ts'
@@ -50,8 +48,6 @@ import { roleFailover } from './role-failover.ts'
 import { serf } from './serf.ts'
 import { services } from './services.ts'
 import { laptopUplink } from './slow-uplink.ts'
-import { speedReleases } from './speed-release.ts'
-import { ssh } from './ssh.ts'
 import { start } from './start.ts'
 import { stop } from './stop.ts'
 import { takeover, takeoverTwoHosts } from './takeover.ts'
@@ -71,8 +67,6 @@ export const SCENARIOS: readonly Scenario[] = [
   keys,
   idle,
   idleHost,
-  idleRelease,
-  ...speedReleases,
   largeCluster,
   reads,
   query,
@@ -90,12 +84,11 @@ export const SCENARIOS: readonly Scenario[] = [
   services,
   commands,
   largeDown,
-  ssh,
+  laptop,
   deadFirstHost,
   nodeList,
   networks,
   ingress,
-  ingressRelease,
   takeover,
   takeoverTwoHosts,
   faults,

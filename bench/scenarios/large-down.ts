@@ -23,7 +23,7 @@ const measure = async (context: ScenarioContext, lab: Lab) => {
     measured:
       "the whole command; the containers exit at once. Serfnode also removes a forwarder for each port, and the host's node and router",
     runs: 3,
-    atMost: 1.5,
+    atMostMs: (peerMs) => 1.5 * peerMs,
     prepare: async (tool) => {
       const names = ['web', ...more.map(([name]) => `${name}`)]
       while (names.length > 0) await compose(tool, ['up', '-d', ...names.splice(0, BATCH)])

@@ -20,7 +20,7 @@ export const nodeList: Scenario = {
         name: `\`serfnode ps\` with ${nodes}`,
         measured: `the whole command, as root on the engine's machine; any other user needs one more exec for each node. Compared: \`ps\` of ${containers} containers`,
         runs: 15,
-        atMost: 5,
+        atMostMs: (peerMs) => 5 * peerMs,
         run: (tool) => project[tool]('ps'),
       })
     }

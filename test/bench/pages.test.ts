@@ -5,10 +5,12 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { listFaultRows } from '../../bench/pages/fault-times.ts'
+import { renderGaps } from '../../bench/pages/figures-page.ts'
 import { renderPerformancePage } from '../../bench/pages/performance-page.ts'
 import { readResults, type SavedResults, withReport } from '../../bench/pages/results.ts'
 import { SECTIONS } from '../../bench/pages/sections.ts'
 import { FAILURES_PAGE, renderPages } from '../../bench/pages/write-pages.ts'
+import type { Unit } from '../../bench/report/figure.ts'
 import { summarize } from '../../bench/report/summary.ts'
 import { SCENARIOS } from '../../bench/scenarios/all.ts'
 import { FAULTS } from '../../bench/scenarios/faults.ts'
@@ -54,6 +56,25 @@ describe('the generated pages', () => {
     assert.match(intro, new RegExp(`Missed targets\\*\\*, ${total} of `))
     assert.match(renderPerformancePage(results), new RegExp(`misses ${total} of `))
   })
+})
+
+test('the largest gaps are ordered by the seconds lost, whatever their unit or ratio', () => {
+  const figure = (name: string, unit: Unit, ours: number, theirs?: number) => {
+    const plain = theirs === undefined ? {} : { plain: { what: 'peer', samples: [theirs] } }
+    return summarize({ name, measured: '', unit, samples: [ours], ...plain })
+  }
+  const figures = [
+    figure('quick', 'ms', 900, 10),
+    figure('memory', 'MB', 900, 10),
+    figure('slow', 's', 30, 20),
+    figure('alone', 's', 99),
+  ]
+  const page = renderGaps({ results: [{ scenario: 'a', title: 'a', machine: {}, figures }] })
+  const rows = page.matchAll(/^\| (\w+) +\| ([\d.]+) s/gm)
+  assert.deepEqual(
+    [...rows].map(([, name, lost]) => `${name} ${lost}`),
+    ['slow 10.00', 'quick 0.89'],
+  )
 })
 
 describe('saving a report', () => {
