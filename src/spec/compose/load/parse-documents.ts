@@ -1,6 +1,6 @@
 import { isMap, isScalar, isSeq, Scalar } from 'yaml'
 import type { Diagnostics } from '../../yaml/config-error.ts'
-import { indentContinuations } from '../../yaml/indent-continuations.ts'
+import { type IndentedText, indentContinuations } from '../../yaml/indent-continuations.ts'
 import { parseYamlDocuments } from '../../yaml/parse-yaml.ts'
 import {
   isNull,
@@ -21,31 +21,50 @@ export type ComposeDocument = {
 const RESET = '!reset'
 const OVERRIDE = '!override'
 
+type Report = Parameters<Diagnostics['problem']>[0]
+
+const readText = (file: string, text: string, added?: IndentedText['added']) => {
+  const [problems, warnings]: [Report[], Report[]] = [[], []]
+  const locate: Locate = (value) => {
+    const { line = 1, column = 1 } = positionOf(value)
+    return { file, line, column: column - (added?.get(line) ?? 0) }
+  }
+  const documents = parseYamlDocuments({
+    file,
+    text,
+    tags: [RESET, OVERRIDE],
+    report: (problem) => void problems.push(problem),
+    warn: (warning) => void warnings.push(warning),
+  })?.map((root) => toDocument(root, locate))
+  return { documents, problems, warnings }
+}
+
+const readOrRepair = (file: string, text: string) => {
+  const original = readText(file, text)
+  const indented = original.documents ? undefined : indentContinuations(text)
+  const repaired = indented?.added.size ? readText(file, indented.text, indented.added) : undefined
+  // If a bracket or quote is really unclosed, the original text gives the better message.
+  return { text, ...(repaired?.documents ? repaired : original) }
+}
+
+/** By file name. The checks before a command read its files too, and parsing is most of the work. */
+const lastRead = new Map<string, ReturnType<typeof readOrRepair>>()
+
 /** Parses the documents of a Compose file. Returns undefined after reporting a problem. */
 export const parseDocuments = (
   file: string,
   text: string,
   diagnostics: Pick<Diagnostics, 'problem' | 'warning'>,
-): ComposeDocument[] | undefined => {
-  const parse = (yaml: string, report: Diagnostics['problem'], warn: Diagnostics['warning']) =>
-    parseYamlDocuments({ file, text: yaml, tags: [RESET, OVERRIDE], report, warn })
-  const isValid = (yaml: string): boolean => parse(yaml, ignore, ignore) !== undefined
-  const indented = indentContinuations(text)
-  // If a bracket or quote is really unclosed, the original text gives the better message.
-  const { text: yaml, added } =
-    indented.text !== text && isValid(indented.text) ? indented : { text, added: undefined }
-  const locate: Locate = (value) => {
-    const { line = 1, column = 1 } = positionOf(value)
-    return { file, line, column: column - (added?.get(line) ?? 0) }
-  }
-  return parse(yaml, diagnostics.problem, diagnostics.warning)?.map((root) =>
-    toDocument(root, locate),
-  )
+): readonly ComposeDocument[] | undefined => {
+  const last = lastRead.get(file)
+  const read = last?.text === text ? last : readOrRepair(file, text)
+  lastRead.set(file, read)
+  for (const problem of read.problems) diagnostics.problem(problem)
+  for (const warning of read.warnings) diagnostics.warning(warning)
+  return read.documents
 }
 
 type Locate = (value: YamlValue) => SourceLocation
-
-const ignore = (): void => {}
 
 const toDocument = (root: YamlValue, locate: Locate): ComposeDocument => {
   const resetPaths: KeyPath[] = []

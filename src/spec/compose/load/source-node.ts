@@ -85,9 +85,11 @@ export const updateAt = (
   change: (node: SourceNode) => SourceNode,
 ): SourceNode => {
   if (pattern === '') return change(node)
-  const [part, ...rest] = pattern.split('.')
+  const [part = '', ...rest] = pattern.split('.')
+  if (part !== '*' && isMapNode(node) && !childOf(node, part)) return node
+  const below = rest.join('.')
   return mapChildren(node, (child, key) =>
-    part === '*' || part === key ? updateAt(child, rest.join('.'), change) : child,
+    part === '*' || part === key ? updateAt(child, below, change) : child,
   )
 }
 
