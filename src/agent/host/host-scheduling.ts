@@ -129,8 +129,10 @@ export const openHostScheduling = async (identified: IdentifiedHost) => {
         signal,
       }),
     reserveOneOff: async (view, request) => {
-      const reservation = await network.oneOffs.reserve(view, request)
-      await network.nameServers.beforeStart()
+      const { readAhead, beforeStart } = network.nameServers
+      const reserve = () => network.oneOffs.reserve(view, request)
+      const reservation = await readAhead(reserve, ({ id }) => id)
+      await beforeStart(reservation.id)
       return reservation
     },
   }

@@ -22,7 +22,18 @@ export const createPreparedStarts = <Engine extends StartingDocker>(
   /** The containers whose start was prepared here, and whose events have not come yet. */
   const expectedStarts = new Set<string>()
 
-  const beforeStart = async (reading = follow()): Promise<void> => {
+  /** Reads while `create` makes what is to start, and keeps the reading under its id. */
+  const readAhead = async <T>(create: () => Promise<T>, idOf: (created: T) => string) => {
+    const [current, reading] = [readings, readings && follow()]
+    const created = await create()
+    if (reading) current?.set(idOf(created), reading)
+    setTimeout(() => current?.delete(idOf(created)), READ_AHEAD_MS).unref()
+    return created
+  }
+
+  const beforeStart = async (id: string): Promise<void> => {
+    const reading = readings?.get(id) ?? follow()
+    readings?.delete(id)
     const done = createWaker()
     void reading.then(done.now)
     await done.next(MAX_WAIT_MS, signal)
@@ -30,28 +41,25 @@ export const createPreparedStarts = <Engine extends StartingDocker>(
   }
 
   const prepared = async (id: string, start: () => Promise<void>): Promise<void> => {
-    const reading = readings?.get(id)
-    readings?.delete(id)
-    await beforeStart(reading)
+    await beforeStart(id)
     expectedStarts.add(id)
     // A failed start has no event, and that of a successful one comes on another connection.
     await start().finally(() => setTimeout(() => expectedStarts.delete(id), EVENT_DELAY_MS).unref())
   }
 
   const starting: StartingDocker = {
-    createContainer: async (name, body) => {
-      const [current, reading] = [readings, readings && follow()]
-      const created = await docker.createContainer(name, body)
-      if (reading) current?.set(created.Id, reading)
-      setTimeout(() => current?.delete(created.Id), READ_AHEAD_MS).unref()
-      return created
-    },
+    createContainer: (name, body) =>
+      readAhead(
+        () => docker.createContainer(name, body),
+        ({ Id }) => Id,
+      ),
     startContainer: (id) => prepared(id, () => docker.startContainer(id)),
     restartContainer: (id, options) => prepared(id, () => docker.restartContainer(id, options)),
   }
 
   return {
-    beforeStart: (): Promise<void> => beforeStart(),
+    readAhead,
+    beforeStart,
     docker: { ...docker, ...starting },
     /** A router forgets the servers when it restarts. */
     onRouterChange: (isConfigured: boolean): void => {

@@ -33,6 +33,7 @@ export const openHostNameServers = ({ engine, node, signal }: HostContext, route
   const starts = createPreparedStarts(docker, follow, signal)
 
   return {
+    readAhead: starts.readAhead,
     beforeStart: starts.beforeStart,
     /** The engine for the supervisor of replicas. */
     docker: starts.docker,
