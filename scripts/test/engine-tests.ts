@@ -10,9 +10,8 @@ import { runTestFiles } from './run-files.ts'
 import { type JobControl, runJobs, type TestJob } from './run-jobs.ts'
 import { setUp, type TestEngine, tearDown } from './set-up.ts'
 
-/** Only meant to end a file that hangs. The longest stories take nearly 20 minutes beside others. */
-const TIMEOUT_MS = 30 * 60_000
-const VM_TIMEOUT_MS = 90 * 60_000
+/** Only meant to end a file that hangs. The longest proof takes about half an hour. */
+const TIMEOUT_MINUTES = { fast: 30, slow: 30, proof: 45, vm: 90 }
 
 type EngineRunOptions = JobControl & {
   compiled: CompiledTests
@@ -57,7 +56,7 @@ export const runEngineTests = async (
       ready: provisioning.ready(needs),
       run: () => {
         const program = compiled.program(path)
-        const timeoutMs = tier === 'vm' ? VM_TIMEOUT_MS : TIMEOUT_MS
+        const timeoutMs = TIMEOUT_MINUTES[tier] * 60_000
         return runTestFiles([{ file: path, program }], { timeoutMs, signal })
       },
     })

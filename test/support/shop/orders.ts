@@ -6,7 +6,7 @@ import type { Laptop } from '../lab/laptop.ts'
 import { DOMAIN, TRUSTED_ROOT } from './rented-servers.ts'
 
 /** `at` and `end` are in Unix ms. `outcome` is the status of the answer, or the code of an error. */
-export type Order = { item: string; at: number; end: number; outcome: number | string }
+export type Order = { item: string; at: number; end: number; outcome: number | string; answer?: string }
 
 export type StepCost = {
   step: string
@@ -19,27 +19,30 @@ export type StepCost = {
 }
 
 const INTERVAL_MS = 500
-const LOG = '/srv/orders'
 /** A step ends after this many orders in a row have succeeded. */
 const STEADY = 10
 
-const isConfirmed = ({ outcome }: Order): boolean => outcome === 201
+export const isConfirmed = ({ outcome }: Order): boolean => outcome === 201
 const numberOf = ({ item }: Order): number => Number(item.slice('order-'.length))
 
-/** The customer ends with the lab. */
+/** The customer ends with the lab. Returns a function that reads its finished requests. */
+export const startCustomer = async ({ host }: Laptop, kind: 'order' | 'picture', intervalMs: number) => {
+  const [program, log] = [join(import.meta.dirname, 'customer.mjs'), `/srv/${kind}s`]
+  const start = `setsid -f node ${program} ${DOMAIN} ${TRUSTED_ROOT} ${intervalMs} ${kind} >${log} </dev/null 2>/dev/null`
+  await host.exec(['sh', '-c', start])
+  return async (): Promise<Order[]> =>
+    (await host.exec(['cat', log])).split('\n').map((line) => JSON.parse(line))
+}
+
 export const startOrdering = async (laptop: Laptop) => {
-  const program = join(import.meta.dirname, 'customer.mjs')
-  const start = `setsid -f node ${program} ${DOMAIN} ${TRUSTED_ROOT} ${INTERVAL_MS} >${LOG} </dev/null 2>/dev/null`
-  await laptop.host.exec(['sh', '-c', start])
+  const readFinished = await startCustomer(laptop, 'order', INTERVAL_MS)
   const knownLosses = new Set<string>()
   const costs: StepCost[] = []
   let counted = 0
 
   /** The finished orders in their sequence, up to the first one that is still under way. */
   const readOrders = async (): Promise<Order[]> =>
-    (await laptop.host.exec(['cat', LOG]))
-      .split('\n')
-      .map((line): Order => JSON.parse(line))
+    (await readFinished())
       .sort((a, b) => numberOf(a) - numberOf(b))
       .filter((order, index) => numberOf(order) === index)
 
