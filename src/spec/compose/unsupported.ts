@@ -10,6 +10,8 @@ import { findNetworkProblems } from './networks/check-networks.ts'
 import { type Finding, findIf } from './parse/context.ts'
 import { parseConstraint, replicaCount } from './placement.ts'
 
+const REJECTED_ROWS = supportRows().filter(({ support }) => support.level === 'rejected')
+
 /** Each finding says what to do instead. `project` may have only some of the `enabled` services. */
 export const findUnsupported = (project: ComposeProject, enabled = project.services): Finding[] => [
   ...Object.entries(project.services).flatMap(([name, service]) =>
@@ -31,8 +33,8 @@ export const findUnsupported = (project: ComposeProject, enabled = project.servi
 ]
 
 const findRejectedKeys = (service: ComposeService): Finding[] =>
-  supportRows().flatMap(({ key, path, support: { level, note, findRejected } }) => {
-    if (level !== 'rejected' || service[key] === undefined) return []
+  REJECTED_ROWS.flatMap(({ key, path, support: { note, findRejected } }) => {
+    if (service[key] === undefined) return []
     const value = findRejected?.(service[key])
     if ((findRejected ? value : getPath(service, path)) === undefined) return []
     return {
