@@ -1,4 +1,4 @@
-import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
+import type { ContainerInspect, ContainerSummary, Docker } from '../../drivers/docker/client.ts'
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import type { Advice, NextStep } from '../../lib/steps.ts'
@@ -7,6 +7,9 @@ import { createHostClient, type HostClient } from '../api/host-client.ts'
 import type { ConnectContext } from '../context.ts'
 import { isNode } from './nodes.ts'
 import { refuseOldNode } from './refuse-old-hosts.ts'
+
+/** The name of the container that `up` starts, and of the volume with its state. */
+export const HOST_NODE = 'serfnode-host'
 
 const isHostSetting = (variable: string): boolean =>
   /^SERFNODE_HOST=(1|true|yes|on)$/i.test(variable)
@@ -28,11 +31,20 @@ export const findHostNode = async (
 
 /** The one that runs comes first. There are several while one is replaced. */
 export const listHostNodes = async (docker: ContainerReader): Promise<ContainerInspect[]> => {
+  // Asking for the usual name beside the list saves a round trip to a distant engine.
+  const usual = inspectIfExists(docker, HOST_NODE)
+  usual.catch(() => {})
   const containers = await docker.listContainers({ all: true, labels: [LABEL.image] })
   const errors: unknown[] = []
-  const inspect = (id: string) =>
-    inspectIfExists(docker, id).catch((error: unknown) => void errors.push(error))
-  const nodes = await Promise.all(containers.filter(isNode).map(({ Id }) => inspect(Id)))
+  const inspect = async ({ Id, Names }: ContainerSummary) => {
+    const early = Names.includes(`/${HOST_NODE}`) ? await usual : undefined
+    return early?.Id === Id ? early : inspectIfExists(docker, Id)
+  }
+  const nodes = await Promise.all(
+    containers
+      .filter(isNode)
+      .map((each) => inspect(each).catch((error: unknown) => void errors.push(error))),
+  )
   const hostNodes = nodes
     .flatMap((node) => (node && runsServices(node) ? node : []))
     .sort((a, b) => Number(b.State.Running) - Number(a.State.Running))

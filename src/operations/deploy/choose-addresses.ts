@@ -2,6 +2,7 @@
 
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { isHostReachable } from '../../connect/engine/host-engines.ts'
+import { HOST_NODE } from '../../connect/nodes/find-host.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import type { SshHost } from '../../drivers/docker/endpoint/ssh.ts'
 import { CommandError } from '../../lib/command-error.ts'
@@ -46,7 +47,6 @@ import {
   tryCandidate,
 } from '../hosts/address/trial.ts'
 import { awaitCluster } from '../hosts/await-cluster.ts'
-import { HOST_NODE } from '../hosts/host-node.ts'
 import { withNodeLock } from '../replace-node/node-lock.ts'
 import { findUsedHostPorts, firstFreePort, GOSSIP_PORT } from '../run-node/gossip-port.ts'
 import { requestToken } from './cluster-token.ts'

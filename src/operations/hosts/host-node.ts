@@ -2,7 +2,12 @@ import { STATE_DIR } from '../../cluster/secret/secret-file.ts'
 import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
 import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { resolveEngineAddress } from '../../connect/engine/connect.ts'
-import { assertNoOutage, findHostNode, runsServices } from '../../connect/nodes/find-host.ts'
+import {
+  assertNoOutage,
+  findHostNode,
+  HOST_NODE,
+  runsServices,
+} from '../../connect/nodes/find-host.ts'
 import { isNode, listNodes } from '../../connect/nodes/nodes.ts'
 import { refuseOldNode } from '../../connect/nodes/refuse-old-hosts.ts'
 import type {
@@ -20,7 +25,6 @@ import { pollUntil } from '../../lib/time.ts'
 import { VERSION } from '../../lib/version.ts'
 import { LABEL } from '../../runtime/labels.ts'
 import { ensureHostNetwork } from '../../runtime/replicas/host-network.ts'
-import { HOST_VOLUME_SCOPE } from '../../runtime/replicas/replica-container.ts'
 import { isNewerVersion } from '../../spec/versions/version-floor.ts'
 import {
   ensureSerfnodeImage,
@@ -38,8 +42,6 @@ import { assertRunsNodes } from '../run-node/security-modes.ts'
 import { fetchNodeStatus } from '../run-node/watch-children.ts'
 import { isUpgradeFor } from '../upgrade/plan-upgrade.ts'
 
-/** The name of the container that `up` starts, and of the volume with its state. */
-export const HOST_NODE = HOST_VOLUME_SCOPE
 export const HOST_VOLUME = `${HOST_NODE}:${STATE_DIR}`
 export const HOST_ENV = ['SERFNODE_HOST=1', 'ROLE=host', 'NODE_NAME={host}']
 

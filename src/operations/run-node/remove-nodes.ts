@@ -1,4 +1,4 @@
-import { runsServices } from '../../connect/nodes/find-host.ts'
+import { HOST_NODE, runsServices } from '../../connect/nodes/find-host.ts'
 import {
   findNodes,
   listNodes,
@@ -12,7 +12,6 @@ import { CommandError } from '../../lib/command-error.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { removeNode } from '../../runtime/children/remove-node.ts'
 import type { OperationContext } from '../context.ts'
-import { HOST_NODE } from '../hosts/host-node.ts'
 import { isBackup } from '../replace-node/leftovers.ts'
 import { nodeStopTimeoutS } from './stop-timeout.ts'
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { HOST_ENV, HOST_NODE } from '../../../src/operations/hosts/host-node.ts'
+import { HOST_NODE } from '../../../src/connect/nodes/find-host.ts'
+import { HOST_ENV } from '../../../src/operations/hosts/host-node.ts'
 import { upgradeHost } from '../../../src/operations/upgrade/on-host/upgrade-host.ts'
 import { recoverGateway, surveyStoppedHost } from '../../../src/operations/upgrade/survey-hosts.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'

@@ -1,5 +1,5 @@
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
-import { HOST_NODE } from '../../../operations/hosts/host-node.ts'
+import { HOST_NODE } from '../../../connect/nodes/find-host.ts'
 import { removeNodes } from '../../../operations/run-node/remove-nodes.ts'
 import { argument, defineCommand, option } from '../../command.ts'
 

@@ -1,6 +1,7 @@
 // Looks at a machine after `leave`, so that the command reports what is there and not what should be.
 
 import { STATE_DIR } from '../../../cluster/secret/secret-file.ts'
+import { HOST_NODE } from '../../../connect/nodes/find-host.ts'
 import { primaryContainerName } from '../../../connect/nodes/nodes.ts'
 import type { ContainerInspect, Docker } from '../../../drivers/docker/client.ts'
 import { describeError } from '../../../lib/errors.ts'
@@ -14,7 +15,6 @@ import { PATH_HELPER } from '../../../runtime/mounts/path-helper.ts'
 import { SERFNODE_IMAGE } from '../../base-image/base-image.ts'
 import type { OperationContext } from '../../context.ts'
 import type { ClusterFacts } from '../bound-to-host.ts'
-import { HOST_NODE } from '../host-node.ts'
 import { type KeptData, listKeptData } from './kept-data.ts'
 import { COMMAND_HELPER } from './sweep-host.ts'
 

@@ -1,4 +1,4 @@
-import { HOST_NODE } from '../../../../src/operations/hosts/host-node.ts'
+import { HOST_NODE } from '../../../../src/connect/nodes/find-host.ts'
 import { PROJECT, VOLUME } from '../app/compose-file.ts'
 import { COMPOSE_FILE } from '../app/install.ts'
 import { readListing } from '../evidence/listing.ts'
