@@ -6,7 +6,13 @@ import type { Laptop } from '../lab/laptop.ts'
 import { DOMAIN, TRUSTED_ROOT } from './rented-servers.ts'
 
 /** `at` and `end` are in Unix ms. `outcome` is the status of the answer, or the code of an error. */
-export type Order = { item: string; at: number; end: number; outcome: number | string; answer?: string }
+export type Order = {
+  item: string
+  at: number
+  end: number
+  outcome: number | string
+  answer?: string
+}
 
 export type StepCost = {
   step: string
@@ -26,7 +32,11 @@ export const isConfirmed = ({ outcome }: Order): boolean => outcome === 201
 const numberOf = ({ item }: Order): number => Number(item.slice('order-'.length))
 
 /** The customer ends with the lab. Returns a function that reads its finished requests. */
-export const startCustomer = async ({ host }: Laptop, kind: 'order' | 'picture', intervalMs: number) => {
+export const startCustomer = async (
+  { host }: Laptop,
+  kind: 'order' | 'picture',
+  intervalMs: number,
+) => {
   const [program, log] = [join(import.meta.dirname, 'customer.mjs'), `/srv/${kind}s`]
   const start = `setsid -f node ${program} ${DOMAIN} ${TRUSTED_ROOT} ${intervalMs} ${kind} >${log} </dev/null 2>/dev/null`
   await host.exec(['sh', '-c', start])

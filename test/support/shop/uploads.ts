@@ -16,8 +16,11 @@ export const startUploading = async (laptop: Laptop) => {
       const urls = confirmed.map((each) => `url = https://${DOMAIN}${pathOf(each)}\n`)
       await laptop.host.write('/srv/picture-urls', urls.join(''))
       const flags = "-w ' %{url_effective}\\n' -K /srv/picture-urls"
-      const served = (await laptop.shell(`curl -fs --connect-timeout 5 ${flags} || true`)).split('\n')
-      const isServed = (each: Order) => served.includes(`item=${each.item} https://${DOMAIN}${pathOf(each)}`)
+      const served = (await laptop.shell(`curl -fs --connect-timeout 5 ${flags} || true`)).split(
+        '\n',
+      )
+      const isServed = (each: Order) =>
+        served.includes(`item=${each.item} https://${DOMAIN}${pathOf(each)}`)
       return { confirmed, lost: confirmed.filter((each) => !isServed(each)) }
     },
   }
