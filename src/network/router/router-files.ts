@@ -1,8 +1,9 @@
 import { renderWireGuardConfig } from '../tunnel/wireguard-config.ts'
+import { renderAddresses, renderBackends } from './render-addresses.ts'
 import { renderNftables } from './render-nftables.ts'
 import { renderUnbound } from './render-unbound.ts'
 import type { RouterConfig } from './router-config.ts'
-import { type RouterLayout, type RouterUplink, toRouterLayout } from './router-layout.ts'
+import { type RouterUplink, toRouterLayout } from './router-layout.ts'
 
 /** By name. The router keeps them, and needs nothing else after a restart. */
 export type RouterFiles = Readonly<Record<string, string>>
@@ -28,21 +29,3 @@ export const packChangedFiles = (files: RouterFiles, saved: RouterFiles): string
     .concat('#end\n')
 
 const toText = (lines: readonly string[]): string => [...lines, ''].join('\n')
-
-/**
- * The input of the `sync-addresses` script. Each line has a kind, an address, and the router's IPv4
- * address on the interface that answers ARP or NDP for it.
- */
-const renderAddresses = ({ uplink, subnets, virtual, remote }: RouterLayout): string[] => [
-  ...[uplink, ...subnets].flatMap(({ router, interfaceAt }) =>
-    interfaceAt === undefined ? [] : `own ${router} ${interfaceAt}`,
-  ),
-  ...virtual.flatMap(({ address, subnet }) =>
-    subnet ? `virtual ${address} ${subnet.interfaceAt}` : [],
-  ),
-  ...remote.map(({ address, subnet }) => `remote ${address} ${subnet.interfaceAt ?? '-'}`),
-]
-
-/** Pairs of a virtual address and a backend, sorted for `comm`. */
-const renderBackends = ({ virtual }: RouterLayout): string[] =>
-  virtual.flatMap(({ address, backends }) => backends.map((to) => `${address} ${to}`)).sort()
