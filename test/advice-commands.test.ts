@@ -15,6 +15,7 @@ const EXEMPT = {
   'api/schema/': 'the description of the API',
   'agent/host-probe/main.ts': 'the title of a process',
   'cli/commands/inspect/top.ts': 'the title of a screen',
+  'dashboard/browser/requests.ts': 'the name of the running command',
   'dashboard/browser/summary.tsx': 'the name of the running command',
   'cluster/keys/keyring-tracker.ts': "the node's log",
   'runtime/replicas/drain.ts': "the node's log",

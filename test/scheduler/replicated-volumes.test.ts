@@ -173,10 +173,8 @@ describe('a replicated volume on three hosts', () => {
     const copies = services.find(({ copies_of }) => copies_of)!
     assert.match(describeServiceState(copies), /^2 of 3 copies whole/)
     const { items } = buildModel({ ...emptyClusterData(), hosts, services } as never, 0)
-    assert.match(
-      JSON.stringify(items.get('service/shop/files-copy')?.facts),
-      /shop_files has 2 of 3 copies whole/,
-    )
+    const { volume, state } = items.get('service/shop/files-copy') ?? {}
+    assert.deepEqual([volume, state], ['shop_files', 'has 2 of 3 copies whole'])
     assert.match(impactsOf(sim)[0]!, /^shop\/web: down until you act/)
     assert.throws(() => requireCopies(look().placement, ['shop_files']), /h3 is away with a copy/)
     assert.deepEqual(requireIdleCopies(look().placement, ['shop_other']), [])

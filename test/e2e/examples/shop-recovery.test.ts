@@ -1,4 +1,4 @@
-// @test tier=proof needs=docker,pebble,minio,openssl alone
+// @test tier=proof needs=docker,pebble,minio,openssl
 // examples/shop is run by the manual, from its first deploy to new servers, under customers who never stop
 // ordering and uploading. What each step has cost them is saved in .cache/shop-recovery.md.
 
