@@ -28,7 +28,13 @@ const besideDocker = (line: string, theirs = 'docker ps'): Row => ({
   peer: `\`${theirs}\``,
 })
 
-const FIRST_UP: Row = { name: 'the first `up`', line: 'up -d', before: 'down', runs: 2 }
+const FIRST_UP: Row = {
+  name: 'the first `up`',
+  line: 'up -d',
+  before: 'down',
+  runs: 2,
+  atMostMs: (peerMs) => peerMs / 2,
+}
 const PS: Row = { line: 'ps', runs: 7 }
 const IDLE_UP: Row = { name: '`up` with nothing to do', line: 'up -d', runs: 7 }
 const EVERYDAY: readonly Row[] = [
@@ -40,8 +46,8 @@ const EVERYDAY: readonly Row[] = [
   besideDocker('history'),
   besideDocker('doctor', 'docker info'),
 ]
+const TAR = `docker run --rm -i -v composeSIZE_files:/files -w /files ${BASE} tar`
 const ON_HOST: readonly Row[] = [
-  { ...FIRST_UP, atMostMs: (peerMs) => peerMs / 2 },
   { ...PS, atMostMs: () => 150 },
   { line: 'compose ps', runs: 7, atMostMs: () => 150 },
   { ...IDLE_UP, atMostMs: () => 200 },
@@ -59,7 +65,21 @@ const ON_HOST: readonly Row[] = [
   ...['host ls', 'what-if', 'explain web', 'status', 'alerts ls', 'jobs ls', 'ingress ls'].map(
     (line) => besideDocker(line),
   ),
+  besideDocker('kv ls'),
   besideDocker('volume ls', 'docker volume ls'),
+  {
+    name: '`volume export` of 500 files for each service',
+    line: 'volume export serfnodeSIZE_files -o /srv/ours.tar',
+    theirs: `${TAR} c . >/srv/theirs.tar`,
+    peer: 'tar in a container, of no single moment',
+  },
+  {
+    name: '`volume import` of those',
+    line: 'volume import serfnodeSIZE_files /srv/ours.tar --yes',
+    theirs: `compose stop web && ${TAR} x </srv/theirs.tar && compose start web`,
+    peer: 'stop, tar and start, without an undo',
+    runs: 2,
+  },
 ]
 const CONFIG = like('config', { name: 'the CPU time of `config`', isCpu: true, runs: 7 })
 
@@ -70,7 +90,7 @@ const createBench = (context: ScenarioContext, shell: TimedShell, size: number) 
   const folderOf = (tool: Tool): string => `/srv/${tool}${size}`
   let count = 0
   const fill = (line: string): string =>
-    line.replace('SIZE', `${size}`).replace('COUNT', () => `${++count}`)
+    line.replaceAll('SIZE', `${size}`).replace('COUNT', () => `${++count}`)
   const forBoth = async (line: string): Promise<void> => {
     await shell.time(folderOf('serfnode'), `serfnode compose ${line}`)
     await shell.time(folderOf('compose'), `compose ${line}`)
@@ -154,6 +174,10 @@ const measureOnHost = async (context: ScenarioContext, shell: TimedShell) => {
     const bench = createBench(context, shell, size)
     await bench.write()
     await shell.time('/srv', `head -c ${size * 1250}kB /dev/urandom >${size}.bin`)
+    figures.push(...(await bench.compare(FIRST_UP)))
+    await bench.forBoth(
+      `exec -T web sh -c 'head -c ${size}MB /dev/urandom | split -b 2kB -a 4 - /files/'`,
+    )
     for (const row of ON_HOST) figures.push(...(await bench.compare(row)))
     figures.push(...(await measureRoutes(context, shell, size)))
     await bench.forBoth('down')
