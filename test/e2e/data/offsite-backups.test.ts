@@ -90,7 +90,7 @@ describe('off-site backups of a shop on three hosts', { skip: noLab() }, () => {
     inService('web', 'cksum /uploads/* /media/*.png /settings.ini; stat -c "%u %a" /media/logo.png')
   const listBackups = async (): Promise<
     { id: string; kind: string; lacks: string[]; series: string }[]
-  > => JSON.parse(await follow('serfnode backup ls --json'))
+  > => JSON.parse(await followGuide(lab.host('h7'), 'serfnode backup ls --json </dev/null', []))
   const untilAlert = (pattern: RegExp) =>
     untilMatch(
       async () => (await receiver.requests('/alerts')).map(({ body }) => body).join('\n'),
