@@ -41,7 +41,7 @@ export const openTimedShell = async (
     const config = `Host distant\nHostName 127.0.0.1\nPort ${SLOW_PORT}\nHostKeyAlias ${host.address}\n`
     await host.write(`${HOME}/.ssh/config`, config)
     const link = await bundleProgram('slow-link/main.ts', join(folder, 'slow-link'))
-    const relay = `setsid -f node ${link} ${SLOW_PORT} 22 ${ROUND_TRIP_MS} >/dev/null 2>&1`
+    const relay = `setsid -f node ${link} ${SLOW_PORT} 22 ${ROUND_TRIP_MS} >/dev/null 2>&1 3>&-`
     await time('/', `${relay}; until ssh distant true; do sleep 0.2; done`)
   }
   return { host, time, addSlowLogin }

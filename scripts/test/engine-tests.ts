@@ -10,7 +10,7 @@ import { runTestFiles } from './run-files.ts'
 import { type JobControl, runJobs, type TestJob } from './run-jobs.ts'
 import { setUp, type TestEngine, tearDown } from './set-up.ts'
 
-/** Only meant to end a file that hangs. The longest proof takes about half an hour. */
+/** Only meant to end a file that hangs. A proof may take half an hour beside others. */
 const TIMEOUT_MINUTES = { fast: 30, slow: 30, proof: 45, vm: 90 }
 
 type EngineRunOptions = JobControl & {
