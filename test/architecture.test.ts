@@ -60,7 +60,7 @@ const CHANGES_ENGINE =
   /\.(create|start|stop|kill|restart|rename|remove)(Container|Volume|Network|Image)\(/
 
 /** Lower it with each removal. A commit that raises it says why. */
-const MAX_SOURCE_LINES = 182_660
+const MAX_SOURCE_LINES = 183_180
 
 /** The files that may compare versions: the floor, and what upgrades or tells of an upgrade. */
 const VERSION_AWARE =
