@@ -56,12 +56,6 @@ const ON_HOST: readonly Row[] = [
   like('scale worker2=2', { name: '`scale` from 1 to 2', before: 'scale worker2=1' }),
   like('compose stop worker3', { name: '`stop` of one service', before: 'start worker3' }),
   like('start worker3', { name: '`start` of one service', before: 'stop worker3' }),
-  {
-    name: '`rollback`',
-    line: 'rollback --yes',
-    theirs: 'REVISION=COUNT compose up -d',
-    peer: 'an update by Compose',
-  },
   ...['host ls', 'what-if', 'explain web', 'status', 'alerts ls', 'jobs ls', 'ingress ls'].map(
     (line) => besideDocker(line),
   ),
@@ -124,7 +118,12 @@ const createBench = (context: ScenarioContext, shell: TimedShell, size: number) 
         return row.isCpu ? times.cpu : times.wall
       },
     })
-  return { write, forBoth, compare }
+  /** Docker 20.10 may miscount the containers of a large project, and then keeps its network. */
+  const remove = (): Promise<void> =>
+    forBoth('down').catch((error: unknown) => {
+      if (!`${error}`.includes('has active endpoints')) throw error
+    })
+  return { write, forBoth, compare, remove }
 }
 
 /** A replaced container drains after its update has ended, and would slow the next command. */
@@ -180,7 +179,7 @@ const measureOnHost = async (context: ScenarioContext, shell: TimedShell) => {
     )
     for (const row of ON_HOST) figures.push(...(await bench.compare(row)))
     figures.push(...(await measureRoutes(context, shell, size)))
-    await bench.forBoth('down')
+    await bench.remove()
   }
   for (const size of [10, 100]) {
     const bench = createBench(context, shell, size)
@@ -199,7 +198,7 @@ const measureFromLaptop = async (context: ScenarioContext, shell: TimedShell) =>
     await bench.forBoth('up -d')
     for (const row of [PS, IDLE_UP, ...EVERYDAY])
       figures.push(...(await bench.compare({ ...row, runs: 3, atMostMs: undefined }, true)))
-    await bench.forBoth('down')
+    await bench.remove()
   }
   return figures
 }
