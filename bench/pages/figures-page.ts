@@ -16,7 +16,7 @@ that was not recorded.`
 const toAnchor = (title: string): string =>
   title
     .toLowerCase()
-    .replace(/[^\w ]/g, '')
+    .replace(/[^\w -]/g, '')
     .replaceAll(' ', '-')
 
 const renderMissedTargets = (saved: SavedResults): string => {
