@@ -102,6 +102,32 @@ describe('a stage equals its source', () => {
   })
 })
 
+describe('another live round', () => {
+  const cases = {
+    'nothing has changed': [true, 'true'],
+    'a few small files were written': [true, 'echo new | tee a/x/f b/new'],
+    'a large file was written': [false, 'echo new | dd of=large conv=notrunc'],
+    'many files were written': [false, 'seq 600 | xargs touch'],
+    'a folder was renamed': [false, 'mv a c'],
+  } as const
+  for (const [title, [isCalm, change]] of Object.entries(cases))
+    test(`is ${isCalm ? 'needless' : 'wanted'} if ${title}`, async (t) => {
+      const { sh, step, age } = await openStage(t)
+      await sh(`${TWINS}; truncate -s 40M large`)
+      await step('stage')
+      await age()
+      await sh(change)
+      assert.equal(await step('is-calm'), isCalm ? 'yes\n' : '')
+    })
+
+  test('is wanted if the source cannot be listed whole', async (t) => {
+    const { step, wrap } = await openStage(t)
+    await step('stage')
+    await wrap('find', 'exit 1')
+    assert.equal(await step('is-calm'), '')
+  })
+})
+
 describe('the step in a pause', () => {
   test('gives rsync only what has changed, and keeps a patched file with its holes', async (t) => {
     const { stage, sh, step, age, wrap } = await openStage(t)

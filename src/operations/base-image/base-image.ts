@@ -8,16 +8,15 @@ import { VERSION } from '../../lib/version.ts'
 import { isNewerVersion } from '../../spec/versions/version-floor.ts'
 import type { OperationContext } from '../context.ts'
 import { findInstalledFile } from '../installed-files.ts'
-import { buildBaseImage, removeReplaced } from './build-base-image.ts'
-import { buildFromText } from './build-from-text.ts'
+import { buildBaseImage } from './build-base-image.ts'
 import {
   type BuildIdentity,
   buildIdentityOf,
-  PACKAGES_LABEL,
   readBuildIdentity,
   supersedesBuild,
 } from './build-identity.ts'
 import { type Arch, fetchNodeRuntime } from './node-runtime.ts'
+import { RENEWED_BASE, renewPackages } from './renew-packages.ts'
 
 /** The image that nodes are built on. */
 export const SERFNODE_IMAGE = 'serfnode'
@@ -29,20 +28,6 @@ export const SERFNODE_IMAGE = 'serfnode'
 const DEBIAN_IMAGES = ['debian:trixie-slim', 'serfnode-base:trixie']
 
 const NODE_ARCH_BY_DOCKER_ARCH: Record<string, Arch> = { amd64: 'x64', arm64: 'arm64' }
-
-const RENEWED_BASE = 'serfnode-base:renewed'
-
-/** Of the first stage of image/Dockerfile, which the classic builder leaves behind. */
-const STRIP_STAGE_LABEL = 'io.serfnode.stage=strip'
-
-/** The file makes each layer unique, so that no later step of a build is taken from the cache. */
-const DOCKERFILE = `ARG BASE
-FROM \${BASE}
-RUN apt-get update --error-on=any \\
- && DEBIAN_FRONTEND=noninteractive apt-get upgrade -y --with-new-pkgs --no-install-recommends \\
- && rm -rf /var/lib/apt/lists/* /var/cache/apt/*.bin /var/cache/apt/archives/*.deb \\
- && date -u -Ins > /etc/serfnode-packages
-`
 
 /** `arch` is Docker's name. */
 export const isSupportedArch = (arch: string): boolean =>
@@ -158,22 +143,4 @@ const findBase = async (
     })
   })
   return name
-}
-
-/** Builds `base` with Debian's current packages, and resolves to the name of the result. */
-const renewPackages = async (
-  docker: Docker,
-  base: string,
-  { note, signal }: { note: (step: string) => void; signal: AbortSignal },
-): Promise<string> => {
-  note("fetching Debian's current packages")
-  const labels = { [PACKAGES_LABEL]: new Date().toISOString() }
-  const options = { tag: RENEWED_BASE, buildArgs: { BASE: base }, labels, noCache: true }
-  const earlier = await docker.listImages({ labels: [PACKAGES_LABEL, STRIP_STAGE_LABEL] })
-  const previous = await docker.inspectImage(RENEWED_BASE)
-  await buildFromText(docker, DOCKERFILE, options, signal)
-  // No build can take these from the cache again.
-  for (const { Id } of [...earlier, ...(previous ? [previous] : [])])
-    await removeReplaced(docker, Id)
-  return RENEWED_BASE
 }

@@ -18,11 +18,16 @@ export const stageLive = async (
   pairs: readonly string[][],
 ): Promise<void> => {
   const durationsMs: number[] = []
+  // Another round would also flush the stage to the disk, which makes it slow to delete.
+  const isCalm = async (): Promise<boolean> =>
+    (await Promise.all(pairs.map(([source = '']) => workspace.run('is-calm', source)))).every(
+      Boolean,
+    )
   do {
     const [step, start] = [durationsMs.length === 0 ? 'stage' : 'catch-up', performance.now()]
     for (const pair of pairs) await workspace.run(step, ...pair)
     durationsMs.push(performance.now() - start)
-  } while (shouldCatchUp(durationsMs))
+  } while (shouldCatchUp(durationsMs) && !(await isCalm()))
 }
 
 /**
