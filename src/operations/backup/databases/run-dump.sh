@@ -3,15 +3,17 @@
 # that holds the input open is missed at once, and any other after 15 minutes.
 # Every process here is waited for, since a PostgreSQL that is process 1 restarts when it inherits a killed one.
 
-# Passes the dump on. When this ends, the dump fails at its next write.
+lasts_a_second() { for _ in 1 2 3 4 5; do { sleep 0.2 && kill -0 "$1" 2>/dev/null; } || return 1; done; }
+
+# Passes the dump on, in large blocks, which cost the engine less. When this ends, the dump fails at its next write.
 relay() {
   exec 6<&0
-  dd bs=65536 <&6 >&3 2>/dev/null &
+  dd ibs=32768 obs=65536 <&6 >&3 2>/dev/null &
   copier=$! seconds=0 idle=0 before=
   exec 6<&- <&-
   { [ -p /dev/stdin ] && ! read -r _ && kill "$copier"; } <&5 >/dev/null 2>&1 &
-  while sleep 1 && kill -0 "$copier" 2>/dev/null; do
-    seconds=$((seconds + 1)) now=$(grep wchar "/proc/$copier/io" 2>/dev/null || echo "$seconds")
+  while lasts_a_second "$copier"; do
+    seconds=$((seconds + 1)) now=$(grep char "/proc/$copier/io" 2>/dev/null || echo "$seconds")
     if [ "$now" = "$before" ]; then idle=$((idle + 1)); else idle=0 before=$now; fi
     [ "$idle" != 900 ] || { echo 'the dump has not moved for 15 minutes' >&2 && kill "$copier"; }
     # The dump programs have no limit that covers every wait for a lock.
