@@ -117,7 +117,7 @@ export const supervisePorts = (options: SupervisePortsOptions) => {
     const mayHaveTable = hadEarlierNode || plan.kept.length + plan.obsolete.length > 0
     await table.sync(planTable(services, plan.kept), mayHaveTable)
     await Promise.all([
-      plan.kept.length + plan.missing.length === 0 && table.close(),
+      services.length === 0 && table.close(),
       ...plan.obsolete.map(({ container }) =>
         ignoreNotFound(docker.removeContainer(container.Id, { force: true })),
       ),
