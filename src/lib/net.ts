@@ -1,9 +1,9 @@
 import { connect, isIP } from 'node:net'
 import { type Duplex, finished } from 'node:stream'
 
-/** `host:port`, with an IPv6 address in brackets. */
+/** `host:port`, with an IPv6 address in brackets. The first `isIP` takes milliseconds. */
 export const joinHostPort = (host: string, port: number): string =>
-  isIP(host) === 6 ? `[${host}]:${port}` : `${host}:${port}`
+  host.includes(':') && isIP(host) === 6 ? `[${host}]:${port}` : `${host}:${port}`
 
 /** The inverse of `joinHostPort`. `port` is NaN if there is none. */
 export const splitHostPort = (address: string): { host: string; port: number } => {

@@ -2,7 +2,7 @@ import { memberDisplayState, UNREACHABLE } from '../../cluster/catalog/display-s
 import { listWarnings } from '../../lib/steps.ts'
 import { printable } from '../../lib/terminal/printable.ts'
 import type { Screen, Style } from '../../lib/terminal/screen.ts'
-import { wrap } from '../../lib/terminal/text-width.ts'
+import { wrap } from '../../lib/terminal/wrap.ts'
 import type { NodeReport, ProcessReport } from '../../operations/inspect/collect-report.ts'
 import { taskState } from '../../spec/task/task-state.ts'
 import { formatAge } from '../../spec/units.ts'

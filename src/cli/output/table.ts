@@ -6,8 +6,8 @@ import {
   truncate,
   truncateMiddle,
   truncateStart,
-  wrap,
 } from '../../lib/terminal/text-width.ts'
+import { wrap } from '../../lib/terminal/wrap.ts'
 
 export type Column<Row> = {
   title: string

@@ -1,6 +1,5 @@
 import { takeWhile } from 'es-toolkit'
 import stringWidth from 'fast-string-width'
-import { wrapAnsi } from 'fast-wrap-ansi'
 
 /** The number of terminal columns that `text` takes. */
 export const displayWidth = (text: string): number => stringWidth(text)
@@ -28,7 +27,3 @@ export const truncateMiddle = (text: string, limit: number): string => {
   const end = Math.floor((limit - 1) / 2)
   return truncate(text, limit - end) + truncateStart(text, end, '')
 }
-
-/** Wraps `text` at `width` columns, between words where possible. */
-export const wrap = (text: string, width: number): string[] =>
-  wrapAnsi(text, width, { hard: true }).split('\n').filter(Boolean)

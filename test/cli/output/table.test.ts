@@ -3,12 +3,8 @@ import { describe, test } from 'node:test'
 import { type Column, renderTable } from '../../../src/cli/output/table.ts'
 import { printable, printableLines } from '../../../src/lib/terminal/printable.ts'
 import { createScreen, type Screen } from '../../../src/lib/terminal/screen.ts'
-import {
-  displayWidth,
-  truncate,
-  truncateMiddle,
-  wrap,
-} from '../../../src/lib/terminal/text-width.ts'
+import { displayWidth, truncate, truncateMiddle } from '../../../src/lib/terminal/text-width.ts'
+import { wrap } from '../../../src/lib/terminal/wrap.ts'
 
 type Row = { name: string; state: string; image: string; reason: string }
 
