@@ -11,6 +11,7 @@ import { isDown } from './liveness.ts'
 import { checkSpareHost } from './members/member-edits.ts'
 import { putRecord } from './records/define-record.ts'
 import { hostCodec, hostSpecCodec, volumeCodec } from './records/kinds.ts'
+import { hostName } from './state.ts'
 import type { ClusterView } from './view.ts'
 
 const HostUpdateSchema = nonArrayObject({
@@ -53,7 +54,7 @@ export const updateHostSpec = (
     throw new SchedulerError('conflict', `only ${nameOrId} itself can say that it leaves`)
   }
   const shortage = update.drained && !update.allow_outage && checkSpareHost(id, view)
-  if (shortage) throw cannotSpare(nameOrId, shortage)
+  if (shortage) throw cannotSpare(toNameOrId(view, id), shortage)
   const { leavingMember: earlier, allowsOutage, ...current } = view.state.hostSpecs.get(id) ?? {}
   const labels = Object.entries({ ...current.labels, ...update.labels })
   // A host that is undrained stays.
@@ -68,6 +69,12 @@ export const updateHostSpec = (
     isDrained: isLeaving || (update.drained ?? current.isDrained ?? false),
     labels: Object.fromEntries(labels.filter(([, value]) => value !== '')),
   })
+}
+
+/** The id only if another host has the same name. */
+const toNameOrId = ({ state }: ClusterView, id: string): string => {
+  const name = hostName(state, id)
+  return [...state.hosts.values()].filter((each) => each.name === name).length > 1 ? id : name
 }
 
 const cannotSpare = (name: string, shortage: string): SchedulerError =>

@@ -31,16 +31,8 @@ export const runHostAction = async (
       return rollBack(hostOrProject, service, version, access)
     case 'drain':
     case 'undrain':
-      return setDrained(hostOrProject, verb === 'drain', access)
+      return access.host.post(hostPath(hostOrProject), { drained: verb === 'drain' })
   }
-}
-
-/** A refusal names the host as the request did. */
-const setDrained = async (id: string, drained: boolean, { host }: HostAccess): Promise<void> => {
-  const { hosts } = await host.get('/v1/hosts')
-  const name = hosts.find((each) => each.id === id)?.name
-  const isUnique = hosts.filter((each) => each.name === name).length === 1
-  await host.post(hostPath(name && isUnique ? name : id), { drained })
 }
 
 const restart = async (

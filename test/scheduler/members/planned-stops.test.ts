@@ -96,6 +96,17 @@ describe('a drain', () => {
   const stuckOn = (sim: Simulation, host: string) =>
     toPlacementView(sim.host(host).view!, 0).replicas.flatMap(({ stuck }) => stuck ?? [])
 
+  test('that is refused names the host, by its id only if it has a namesake', () => {
+    const sim = withMembers()
+    drain(sim, 'h1', 'h2')
+    sim.host('h3').name = 'paris'
+    sim.run(5_000)
+    assert.throws(() => drain(sim, 'h1', 'h3'), /paris cannot be drained/)
+    sim.host('h1').name = 'paris'
+    sim.run(5_000)
+    assert.throws(() => drain(sim, 'h1', 'h3'), /h3 cannot be drained/)
+  })
+
   test('stops the member until it ends, and is refused for a second host', () => {
     const sim = withMembers()
     drain(sim, 'h1', 'h2')
