@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { findOrphanedHelpers } from '../../../src/operations/gc/collect-containers.ts'
 import { findLeftovers, removeLeftover } from '../../../src/operations/gc/leftover-volumes.ts'
+import { findOrphanedHelpers } from '../../../src/operations/gc/orphaned-helpers.ts'
 import { LABEL } from '../../../src/runtime/labels.ts'
 import { writeFoundingMarker } from '../../../src/runtime/volumes/founding-marker.ts'
 import { printing } from '../../runtime/stocked-engine.ts'
