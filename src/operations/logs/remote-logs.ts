@@ -45,7 +45,6 @@ export const printRemoteLogs = async (
     ...(onlyChild === undefined ? [nodeSource] : []),
     ...names.map((child) => ({ ...nodeSource, child })),
   ]
-  for (const source of sources) printer.announce(source)
   const { since = 0, until = Number.POSITIVE_INFINITY } = options
   const isInPeriod = (line: SourcedLogLine): boolean => {
     const time = Date.parse(line.time) / 1000
@@ -53,8 +52,9 @@ export const printRemoteLogs = async (
   }
   const limit = Math.min(tail, MAX_LINES)
   if (follow) {
+    for (const source of sources) printer.announce(source)
     const printFollowed = async (source: LogSource): Promise<void> => {
-      for await (const line of followLines(remote, source, { ...options, tail: limit }))
+      for await (const line of followRemoteLog(remote, source, { ...options, tail: limit }))
         if (isInPeriod(line)) await printer.print([line])
     }
     await Promise.all(sources.map(printFollowed))
@@ -74,7 +74,7 @@ export const printRemoteLogs = async (
 }
 
 /** Follows a log across restarts of its node. */
-async function* followLines(
+async function* followRemoteLog(
   remote: NodeClient,
   source: LogSource,
   { tail, byName, onPause, signal }: RemoteLogsOptions & { tail: number },
