@@ -16,6 +16,11 @@ export type Comparison = Pick<Figure, 'name' | 'measured'> & {
   run(tool: Tool): Promise<unknown>
 }
 
+/** For Compose's `down`. Docker 20.10 may miscount the containers of a large project, and then keeps its network. */
+export const unlessNetworkStays = (error: unknown): void => {
+  if (!`${error}`.includes('has active endpoints')) throw error
+}
+
 /** Times a command of Serfnode and of its peer in turn. */
 export const compareCommands = async (
   context: Pick<ScenarioContext, 'runs' | 'note'>,

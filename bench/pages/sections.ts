@@ -78,7 +78,15 @@ export const SECTIONS: readonly FigureSection[] = [
   },
   {
     title: 'Compose services on several hosts',
-    scenarios: ['takeover', 'takeover-two', 'image-update', 'host-cost', 'hundred-hosts', 'growth'],
+    scenarios: [
+      'takeover',
+      'takeover-two',
+      'planned-work',
+      'image-update',
+      'host-cost',
+      'hundred-hosts',
+      'growth',
+    ],
     about:
       'Docker Swarm runs the same file as [Serfnode](../docs/operate/servers.md) in a second lab, with its default timeouts and `endpoint_mode: dnsrr`. All hosts share the CPUs of one machine.',
   },

@@ -37,6 +37,7 @@ import { loss } from './loss.ts'
 import { networks } from './networks.ts'
 import { nodeList } from './node-list.ts'
 import { partitions } from './partitions.ts'
+import { plannedWork } from './planned-work.ts'
 import { alerts, autoscaling } from './policies.ts'
 import { postgresCommits, postgresRecovery } from './postgres-archive.ts'
 import { query } from './query.ts'
@@ -91,6 +92,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ingress,
   takeover,
   takeoverTwoHosts,
+  plannedWork,
   faults,
   alerts,
   autoscaling,

@@ -1,6 +1,11 @@
 // Times the everyday commands on a small and a large project: on the host, from a laptop, and as requests.
 import { BASE, IMAGE } from '../../test/support/images.ts'
-import { type Comparison, compareCommands, type Tool } from '../kit/compare-commands.ts'
+import {
+  type Comparison,
+  compareCommands,
+  type Tool,
+  unlessNetworkStays,
+} from '../kit/compare-commands.ts'
 import type { Scenario, ScenarioContext } from '../kit/scenario.ts'
 import { sampleApp } from '../lab/sample-app.ts'
 import { openTimedShell, ROUND_TRIP_MS, type TimedShell } from '../lab/timed-shell.ts'
@@ -43,6 +48,13 @@ const EVERYDAY: readonly Row[] = [
   like('compose run --rm -T worker1 true', { name: '`run --rm`' }),
   like('restart worker1', { name: '`restart` of one service' }),
   like('up -d', { name: 'an update of one service', variables: 'REVISION=COUNT' }),
+  like('rollback web', {
+    name: '`rollback` of one service',
+    variables: 'REVISION=COUNT',
+    before: 'up -d',
+    theirs: 'compose up -d',
+    peer: 'an update with Compose',
+  }),
   besideDocker('history'),
   besideDocker('doctor', 'docker info'),
 ]
@@ -87,7 +99,7 @@ const createBench = (context: ScenarioContext, shell: TimedShell, size: number) 
     line.replaceAll('SIZE', `${size}`).replace('COUNT', () => `${++count}`)
   const forBoth = async (line: string): Promise<void> => {
     await shell.time(folderOf('serfnode'), `serfnode compose ${line}`)
-    await shell.time(folderOf('compose'), `compose ${line}`)
+    await shell.time(folderOf('compose'), `compose ${line}`).catch(unlessNetworkStays)
   }
   const write = async (): Promise<void> => {
     await shell.host.write(`${folderOf('serfnode')}/compose.yaml`, sampleApp(size, 18_081))
@@ -110,7 +122,8 @@ const createBench = (context: ScenarioContext, shell: TimedShell, size: number) 
         : 'the whole command, where the node of the host runs already. Serfnode waits until a new container is ready and has the traffic; Compose stops the old one first, and does not wait',
       prepare: async (tool) => {
         const program = tool === 'serfnode' ? 'serfnode compose' : tool
-        if (row.before) await shell.time(folderOf(tool), `${program} ${row.before}`)
+        const { variables = '', before } = row
+        if (before) await shell.time(folderOf(tool), fill(`${variables} ${program} ${before}`))
         await shell.time('/', UNTIL_AT_REST)
       },
       run: async (tool) => {
@@ -118,12 +131,7 @@ const createBench = (context: ScenarioContext, shell: TimedShell, size: number) 
         return row.isCpu ? times.cpu : times.wall
       },
     })
-  /** Docker 20.10 may miscount the containers of a large project, and then keeps its network. */
-  const remove = (): Promise<void> =>
-    forBoth('down').catch((error: unknown) => {
-      if (!`${error}`.includes('has active endpoints')) throw error
-    })
-  return { write, forBoth, compare, remove }
+  return { write, forBoth, compare }
 }
 
 /** A replaced container drains after its update has ended, and would slow the next command. */
@@ -179,7 +187,7 @@ const measureOnHost = async (context: ScenarioContext, shell: TimedShell) => {
     )
     for (const row of ON_HOST) figures.push(...(await bench.compare(row)))
     figures.push(...(await measureRoutes(context, shell, size)))
-    await bench.remove()
+    await bench.forBoth('down')
   }
   for (const size of [10, 100]) {
     const bench = createBench(context, shell, size)
@@ -198,7 +206,7 @@ const measureFromLaptop = async (context: ScenarioContext, shell: TimedShell) =>
     await bench.forBoth('up -d')
     for (const row of [PS, IDLE_UP, ...EVERYDAY])
       figures.push(...(await bench.compare({ ...row, runs: 3, atMostMs: undefined }, true)))
-    await bench.remove()
+    await bench.forBoth('down')
   }
   return figures
 }

@@ -77,15 +77,17 @@ const live = (context: ScenarioContext): Promise<Figure[]> =>
 const times = <T>(length: number, make: (index: number) => T): T[] =>
   Array.from({ length }, (_, at) => make(at))
 
-const largeCluster = () => {
-  const members = times(1_000, (at) =>
+/** For each host it has ten members, two services and 20 replicas. */
+const fakeClusterOf = (hostCount: number) => {
+  const serviceCount = 2 * hostCount
+  const members = times(10 * hostCount, (at) =>
     member(`n${at}`, {
       role: `role${at % 50}`,
-      addr: `10.0.0.${at % 100}`,
-      tags: { timestamp: '1', ...(at < 100 && { work: `h${at}` }) },
+      addr: `10.0.0.${at % hostCount}`,
+      tags: { timestamp: '1', ...(at < hostCount && { work: `h${at}` }) },
     }),
   )
-  const hosts = times(100, (at) => ({
+  const hosts = times(hostCount, (at) => ({
     id: `h${at}`,
     name: `h${at}`,
     member: `n${at}.1`,
@@ -94,7 +96,7 @@ const largeCluster = () => {
     fetching: [],
     warnings: [],
   }))
-  const services = times(200, (at) => ({
+  const services = times(serviceCount, (at) => ({
     project: 'shop',
     name: `s${at}`,
     image: 'app',
@@ -107,15 +109,15 @@ const largeCluster = () => {
   let turn = 0
   const replica = (at: number) => ({
     project: 'shop',
-    service: `s${at % 200}`,
-    number: 1 + Math.floor(at / 200),
+    service: `s${at % serviceCount}`,
+    number: 1 + Math.floor(at / serviceCount),
     host: `h${Math.floor(at / 20)}`,
     ready: at !== turn,
     unfit: {},
     status: child(`r${at}`),
   })
   const { links, changed } = fakeCluster(members, {
-    '/hosts': () => ({ self: 'h0', hosts, replicas: times(2_000, replica), notices: [] }),
+    '/hosts': () => ({ self: 'h0', hosts, replicas: times(20 * hostCount, replica), notices: [] }),
     '/projects': () => ({ services }),
     '/moments': () => ({ moments: [] }),
   })
@@ -140,11 +142,11 @@ const SCROLL = `(async () => {
   return frames
 })()`
 
-const large = async ({ runs }: ScenarioContext): Promise<Figure[]> => {
+const rendering = async ({ runs }: ScenarioContext, hosts: number): Promise<Figure[]> => {
   const [end, browser, { links, change }] = [
     new AbortController(),
     await openBrowser(),
-    largeCluster(),
+    fakeClusterOf(hosts),
   ]
   const changing = setInterval(change, 1_000)
   try {
@@ -167,17 +169,18 @@ const large = async ({ runs }: ScenarioContext): Promise<Figure[]> => {
       frames.push(...(await page.evaluate<number[]>(SCROLL)).map(Math.round))
       await page.close()
     }
+    const size = `${(10 * hosts).toLocaleString('en')} members, ${(20 * hosts).toLocaleString('en')} replicas`
     const measured =
-      'Chromium without a GPU; a fake cluster has 1,000 members and 2,000 replicas, of which one changes each second'
+      'Chromium without a GPU, and a fake cluster in which one replica changes each second'
     return [
       {
-        name: '1,000 members, 2,000 replicas: the dashboard loads',
+        name: `${size}: the dashboard loads`,
         measured,
         unit: 's',
         samples: loads,
       },
       {
-        name: '1,000 members, 2,000 replicas: a frame while scrolling',
+        name: `${size}: a frame while scrolling`,
         measured: `${measured}; 100 pixels a frame from top to bottom`,
         unit: 'ms',
         samples: frames,
@@ -196,6 +199,10 @@ export const dashboard: Scenario = {
   title: 'the dashboard in a browser',
   run: async (context) => {
     await ensureChromium(createSteps(), context.signal)
-    return [...(await large(context)), ...(await live(context))]
+    return [
+      ...(await rendering(context, 10)),
+      ...(await rendering(context, 100)),
+      ...(await live(context)),
+    ]
   },
 }

@@ -1,6 +1,6 @@
 import { BASE, IMAGE } from '../../test/support/images.ts'
 import type { Lab } from '../../test/support/lab/lab.ts'
-import { compareCommands } from '../kit/compare-commands.ts'
+import { compareCommands, unlessNetworkStays } from '../kit/compare-commands.ts'
 import { httpService, idleService } from '../kit/compose-project.ts'
 import type { Scenario, ScenarioContext } from '../kit/scenario.ts'
 import { composeOn } from '../lab/compose-on.ts'
@@ -29,9 +29,7 @@ const measure = async (context: ScenarioContext, lab: Lab) => {
       while (names.length > 0) await compose(tool, ['up', '-d', ...names.splice(0, BATCH)])
     },
     run: (tool) =>
-      compose(tool, ['down']).catch((error: unknown) => {
-        if (tool !== 'compose' || !`${error}`.includes('has active endpoints')) throw error
-      }),
+      compose(tool, ['down']).catch(tool === 'compose' ? unlessNetworkStays : undefined),
   })
 }
 
