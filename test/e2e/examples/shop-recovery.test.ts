@@ -15,7 +15,7 @@ import {
   deployBackedUpShop,
   openServersForBackups,
 } from '../../support/shop/backed-up-shop.ts'
-import { reportCosts } from '../../support/shop/cost-report.ts'
+import { type PictureCost, reportCosts } from '../../support/shop/cost-report.ts'
 import { type Customer, startOrdering } from '../../support/shop/orders.ts'
 import type { RentedServers } from '../../support/shop/rented-servers.ts'
 import { startUploading, type Uploader } from '../../support/shop/uploads.ts'
@@ -31,12 +31,18 @@ describe('the shop on three servers, with an archive of its orders', { skip: noL
   /** What a new server has in place of a registry and of Debian's archive. */
   let firstImages: string[]
 
+  const pictureCosts: PictureCost[] = []
+
   const shell = (line: string) => rented.laptop.shell(line)
+  const checkPictures = async (step: string) => {
+    const pictures = await uploader.check()
+    pictureCosts.push({ step, checked: pictures.confirmed.length, lost: pictures.lost.length })
+    return pictures
+  }
   /** Checks every order and picture that the shop has ever confirmed. Returns the orders that failed. */
   const endStep = async (step: string) => {
     const { failed, lost } = await customer.endStep(step)
-    const pictures = await uploader.check()
-    console.log(`${step}: ${pictures.confirmed.length} pictures checked`)
+    const pictures = await checkPictures(step)
     assert.notDeepEqual(pictures.confirmed, [])
     assert.deepEqual({ orders: lost, pictures: pictures.lost }, { orders: [], pictures: [] })
     return failed
@@ -58,7 +64,7 @@ describe('the shop on three servers, with an archive of its orders', { skip: noL
     uploader = await startUploading(rented.laptop)
   })
   after(async () => {
-    await reportCosts('shop-recovery', customer?.costs ?? [])
+    await reportCosts('shop-recovery', customer?.costs ?? [], pictureCosts)
     await rented?.close()
   })
 
@@ -133,8 +139,7 @@ describe('the shop on three servers, with an archive of its orders', { skip: noL
       [],
     )
     // Files have no archive, so they are those of the last backup.
-    const { confirmed, lost } = await uploader.check()
-    console.log(`new servers: ${lost.length} of ${confirmed.length} pictures are lost`)
+    const { lost } = await checkPictures('restore on new servers')
     assert.deepEqual(
       lost.filter(({ end }) => end < backupBeganAt),
       [],

@@ -28,6 +28,14 @@ describe("the host's name servers", () => {
     assert.deepEqual([await create('a'), await start('a'), await start('a')], [1, 0, 1])
   })
 
+  test('are read once for a one-off container, while its addresses are reserved', async () => {
+    const { starts, readingsOf } = setUp()
+    starts.onRouterChange(true)
+    const reserve = () => starts.readAhead(async () => 'run', String)
+    assert.equal(await readingsOf(reserve), 1)
+    assert.equal(await readingsOf(() => starts.beforeStart('run')), 0)
+  })
+
   test('are read at the first start if that comes late, or the router may lack them', async (t) => {
     t.mock.timers.enable({ apis: ['setTimeout'] })
     const { starts, create, start } = setUp()

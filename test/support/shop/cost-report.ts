@@ -6,9 +6,25 @@ import type { StepCost } from './orders.ts'
 
 const TARGET_SECONDS = 30
 
-/** Saves the table as `.cache/STORY.md`. */
-export const reportCosts = (story: string, costs: readonly StepCost[]): Promise<void> =>
-  writeFile(join(CACHE, `${story}.md`), `${formatCosts(costs)}\n`)
+/** `checked` counts all pictures that the shop has confirmed so far. */
+export type PictureCost = { step: string; checked: number; lost: number }
+
+/** Saves the tables as `.cache/STORY.md`. */
+export const reportCosts = (
+  story: string,
+  costs: readonly StepCost[],
+  pictures?: readonly PictureCost[],
+): Promise<void> => {
+  const tables = [formatCosts(costs), ...(pictures ? [formatPictures(pictures)] : [])]
+  return writeFile(join(CACHE, `${story}.md`), `${tables.join('\n\n')}\n`)
+}
+
+const formatPictures = (pictures: readonly PictureCost[]): string =>
+  [
+    '| step | pictures checked | pictures lost |',
+    '|---|---|---|',
+    ...pictures.map(({ step, checked, lost }) => `| ${step} | ${checked} | ${lost} |`),
+  ].join('\n')
 
 export const formatCosts = (costs: readonly StepCost[]): string =>
   [
