@@ -1,5 +1,8 @@
 import type { ContainerSummary } from '../drivers/docker/container-types.ts'
 
+/** The name of the container that `up` starts, and of the volume with its state. */
+export const HOST_NODE = 'serfnode-host'
+
 /** The labels by which Serfnode recognizes its image, containers and marker volumes. */
 export const LABEL = {
   /** The version of the node image. Everything that is built or run from the image inherits it. */

@@ -2,14 +2,11 @@ import type { ContainerInspect, ContainerSummary, Docker } from '../../drivers/d
 import { inspectIfExists } from '../../drivers/docker/inspect.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import type { Advice, NextStep } from '../../lib/steps.ts'
-import { LABEL } from '../../runtime/labels.ts'
+import { HOST_NODE, LABEL } from '../../runtime/labels.ts'
 import { createHostClient, type HostClient } from '../api/host-client.ts'
 import type { ConnectContext } from '../context.ts'
 import { isNode } from './nodes.ts'
 import { refuseOldNode } from './refuse-old-hosts.ts'
-
-/** The name of the container that `up` starts, and of the volume with its state. */
-export const HOST_NODE = 'serfnode-host'
 
 const isHostSetting = (variable: string): boolean =>
   /^SERFNODE_HOST=(1|true|yes|on)$/i.test(variable)

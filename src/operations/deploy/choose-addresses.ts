@@ -2,7 +2,6 @@
 
 import type { HostClient } from '../../connect/api/host-client.ts'
 import { isHostReachable } from '../../connect/engine/host-engines.ts'
-import { HOST_NODE } from '../../connect/nodes/find-host.ts'
 import type { Docker } from '../../drivers/docker/client.ts'
 import type { SshHost } from '../../drivers/docker/endpoint/ssh.ts'
 import { CommandError } from '../../lib/command-error.ts'
@@ -18,6 +17,7 @@ import {
 } from '../../network/advertise/host-address/address-files.ts'
 import { describeHostNetwork, dialFromHost } from '../../network/advertise/host-address/helper.ts'
 import type { HostNetwork } from '../../network/advertise/host-address/host-network.ts'
+import { HOST_NODE } from '../../runtime/labels.ts'
 import { SERFNODE_IMAGE } from '../base-image/base-image.ts'
 import type { OperationContext } from '../context.ts'
 import { awaitAddress, findSerfIp, saveAddressChoice } from '../hosts/address/apply-address.ts'

@@ -1,7 +1,7 @@
 import { OPEN_TO_HOSTS_FILE } from '../../cluster/secret/secret-file.ts'
 import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
 import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
-import { findHost, findHostNode, HOST_NODE, requireHost } from '../../connect/nodes/find-host.ts'
+import { findHost, findHostNode, requireHost } from '../../connect/nodes/find-host.ts'
 import { findNodes, listNodes } from '../../connect/nodes/nodes.ts'
 import { isOldNode, refuseOldHosts } from '../../connect/nodes/refuse-old-hosts.ts'
 import type { FileToWrite } from '../../drivers/docker/api/archive.ts'
@@ -12,6 +12,7 @@ import {
   ADDRESS_CHOICE_FILE,
   formatAddressChoice,
 } from '../../network/advertise/host-address/address-files.ts'
+import { HOST_NODE } from '../../runtime/labels.ts'
 import { isHostReporting } from '../../views/diagnosis/replica-diagnosis.ts'
 import { SERFNODE_IMAGE } from '../base-image/base-image.ts'
 import type { OperationContext, StreamingContext } from '../context.ts'

@@ -2,12 +2,7 @@ import { STATE_DIR } from '../../cluster/secret/secret-file.ts'
 import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
 import { commandPrefix } from '../../connect/clusters/command-prefix.ts'
 import { resolveEngineAddress } from '../../connect/engine/connect.ts'
-import {
-  assertNoOutage,
-  findHostNode,
-  HOST_NODE,
-  runsServices,
-} from '../../connect/nodes/find-host.ts'
+import { assertNoOutage, findHostNode, runsServices } from '../../connect/nodes/find-host.ts'
 import { isNode, listNodes } from '../../connect/nodes/nodes.ts'
 import { refuseOldNode } from '../../connect/nodes/refuse-old-hosts.ts'
 import type {
@@ -23,7 +18,7 @@ import { createProgress, type Progress } from '../../lib/terminal/progress.ts'
 import { warn } from '../../lib/terminal/screen.ts'
 import { pollUntil } from '../../lib/time.ts'
 import { VERSION } from '../../lib/version.ts'
-import { LABEL } from '../../runtime/labels.ts'
+import { HOST_NODE, LABEL } from '../../runtime/labels.ts'
 import { ensureHostNetwork } from '../../runtime/replicas/host-network.ts'
 import { isNewerVersion } from '../../spec/versions/version-floor.ts'
 import {

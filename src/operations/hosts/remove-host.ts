@@ -1,6 +1,6 @@
 import { STATE_DIR } from '../../cluster/secret/secret-file.ts'
 import { createHostClient, type HostClient } from '../../connect/api/host-client.ts'
-import { findHostNode, HOST_NODE } from '../../connect/nodes/find-host.ts'
+import { findHostNode } from '../../connect/nodes/find-host.ts'
 import { listNodes } from '../../connect/nodes/nodes.ts'
 import { refuseOldNode } from '../../connect/nodes/refuse-old-hosts.ts'
 import type { ContainerInspect, Docker } from '../../drivers/docker/client.ts'
@@ -13,7 +13,7 @@ import { stopNodeContainer } from '../../runtime/children/stop-node-container.ts
 import { removeUnusedFileVolumes } from '../../runtime/files/file-volume.ts'
 import { runPreStop } from '../../runtime/hooks/exec-hooks.ts'
 import { removeReleaseTags } from '../../runtime/images/keep-release-images.ts'
-import { joinedContainers, LABEL } from '../../runtime/labels.ts'
+import { HOST_NODE, joinedContainers, LABEL } from '../../runtime/labels.ts'
 import { listStoredCopies, removeStoredCopy } from '../../runtime/mounts/stored-copies.ts'
 import { type ObservedContainer, toObservedContainer } from '../../runtime/observed-container.ts'
 import {

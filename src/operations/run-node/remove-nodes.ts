@@ -1,4 +1,4 @@
-import { HOST_NODE, runsServices } from '../../connect/nodes/find-host.ts'
+import { runsServices } from '../../connect/nodes/find-host.ts'
 import {
   findNodes,
   listNodes,
@@ -11,6 +11,7 @@ import { getSelfContainerId } from '../../drivers/docker/self-container.ts'
 import { CommandError } from '../../lib/command-error.ts'
 import { createProgress } from '../../lib/terminal/progress.ts'
 import { removeNode } from '../../runtime/children/remove-node.ts'
+import { HOST_NODE } from '../../runtime/labels.ts'
 import type { OperationContext } from '../context.ts'
 import { isBackup } from '../replace-node/leftovers.ts'
 import { nodeStopTimeoutS } from './stop-timeout.ts'

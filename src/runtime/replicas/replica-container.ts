@@ -9,7 +9,7 @@ import { updateOrder } from '../../spec/service/service-spec.ts'
 import { toFilesToWrite } from '../files/container-files.ts'
 import { toHookLabel } from '../hooks/hook-label.ts'
 import type { LocalImageNames } from '../images/find-image.ts'
-import { LABEL, swarmTaskSlot } from '../labels.ts'
+import { HOST_NODE, LABEL, swarmTaskSlot } from '../labels.ts'
 import { legacyHostConfig, legacyUdpAlias } from '../migrations/network/legacy-container.ts'
 import { withReplicatedMounts } from '../mounts/replicated-mounts.ts'
 import { resolveMounts } from '../mounts/resolve-mounts.ts'
@@ -21,7 +21,7 @@ import { type Replica, replicaId } from './rollout.ts'
  * The volume scope of replicas. It does not depend on the name of the host's node, which can
  * change.
  */
-export const HOST_VOLUME_SCOPE = 'serfnode-host'
+export const HOST_VOLUME_SCOPE = HOST_NODE
 
 export const volumeScopeOf = (node: ContainerInspect): string =>
   swarmTaskSlot(node.Config.Labels) ?? HOST_VOLUME_SCOPE

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { HOST_NODE } from '../../../src/connect/nodes/find-host.ts'
 import { HOST_ENV, HOST_VOLUME } from '../../../src/operations/hosts/host-node.ts'
+import { HOST_NODE } from '../../../src/runtime/labels.ts'
 import { BASE, IMAGE, SOCKET } from '../../support/images.ts'
 import { fillEngineDisk } from '../../support/lab/engine-faults.ts'
 import type { LabHost } from '../../support/lab/host.ts'

@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { HOST_NODE } from '../../../src/connect/nodes/find-host.ts'
 import { HOST_ENV } from '../../../src/operations/hosts/host-node.ts'
 import { upgradeHost } from '../../../src/operations/upgrade/on-host/upgrade-host.ts'
 import { recoverGateway, surveyStoppedHost } from '../../../src/operations/upgrade/survey-hosts.ts'
-import { LABEL } from '../../../src/runtime/labels.ts'
+import { HOST_NODE, LABEL } from '../../../src/runtime/labels.ts'
 import { atEachCall, succeed, up } from './faults.ts'
 import { type Build, type Command, createNodeEngine } from './node-engine.ts'
 

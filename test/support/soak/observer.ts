@@ -1,6 +1,6 @@
 // Collects the evidence, and hands it to the invariants.
 
-import { HOST_NODE } from '../../../src/connect/nodes/find-host.ts'
+import { HOST_NODE } from '../../../src/runtime/labels.ts'
 import { eventually } from '../eventually.ts'
 import type { LabHost } from '../lab/host.ts'
 import type { Lab } from '../lab/lab.ts'

@@ -1,5 +1,5 @@
-import { HOST_NODE } from '../../../src/connect/nodes/find-host.ts'
 import { pause } from '../../../src/lib/time.ts'
+import { HOST_NODE } from '../../../src/runtime/labels.ts'
 import { PATIENCE_MS } from '../eventually.ts'
 import { commandOn } from '../lab/command.ts'
 import type { LabHost } from '../lab/host.ts'

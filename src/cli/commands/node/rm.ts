@@ -1,6 +1,6 @@
 import { commandPrefix } from '../../../connect/clusters/command-prefix.ts'
-import { HOST_NODE } from '../../../connect/nodes/find-host.ts'
 import { removeNodes } from '../../../operations/run-node/remove-nodes.ts'
+import { HOST_NODE } from '../../../runtime/labels.ts'
 import { argument, defineCommand, option } from '../../command.ts'
 
 type RmCommandOptions = { nodes: string[]; volumes?: boolean; force?: boolean }

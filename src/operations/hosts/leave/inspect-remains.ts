@@ -1,14 +1,13 @@
 // Looks at a machine after `leave`, so that the command reports what is there and not what should be.
 
 import { STATE_DIR } from '../../../cluster/secret/secret-file.ts'
-import { HOST_NODE } from '../../../connect/nodes/find-host.ts'
 import { primaryContainerName } from '../../../connect/nodes/nodes.ts'
 import type { ContainerInspect, Docker } from '../../../drivers/docker/client.ts'
 import { describeError } from '../../../lib/errors.ts'
 import { warn } from '../../../lib/terminal/screen.ts'
 import { deadlineSignal } from '../../../lib/time.ts'
 import { runAttachedHelper } from '../../../runtime/attached-helper.ts'
-import { LABEL } from '../../../runtime/labels.ts'
+import { HOST_NODE, LABEL } from '../../../runtime/labels.ts'
 import { listExistingPaths, toMount } from '../../../runtime/mounts/existing-paths.ts'
 import { MANAGED_ROOT } from '../../../runtime/mounts/managed-root.ts'
 import { PATH_HELPER } from '../../../runtime/mounts/path-helper.ts'

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { HOST_NODE } from '../../../../src/connect/nodes/find-host.ts'
+import { HOST_NODE } from '../../../../src/runtime/labels.ts'
 import { untilMatch } from '../../eventually.ts'
 import { IMAGE, SOCKET } from '../../images.ts'
 import type { LabHost } from '../../lab/host.ts'

@@ -1,5 +1,5 @@
 import { readdir, readFile } from 'node:fs/promises'
-import { HOST_NODE } from '../../../../src/connect/nodes/find-host.ts'
+import { HOST_NODE } from '../../../../src/runtime/labels.ts'
 import { INGRESS_PROJECT } from '../../../../src/spec/ingress/system-project.ts'
 import { listDescendants } from '../../lab/freeze.ts'
 import type { LabHost } from '../../lab/host.ts'

@@ -1,4 +1,4 @@
-import { HOST_NODE } from '../../../../src/connect/nodes/find-host.ts'
+import { HOST_NODE } from '../../../../src/runtime/labels.ts'
 import { joinHost } from '../app/install.ts'
 import { readListing } from '../evidence/listing.ts'
 import { type Fault, isGone, notOnTarget, untilShown } from './kind.ts'

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { DIST } from '../../../../scripts/setup/paths.ts'
-import { HOST_NODE } from '../../../../src/connect/nodes/find-host.ts'
+import { HOST_NODE } from '../../../../src/runtime/labels.ts'
 import { WATCHER } from '../app/install.ts'
 import { assertHolds } from '../invariants/violation.ts'
 import { type Fault, isGone, untilShown } from './kind.ts'

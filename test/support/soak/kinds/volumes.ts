@@ -1,4 +1,4 @@
-import { HOST_NODE } from '../../../../src/connect/nodes/find-host.ts'
+import { HOST_NODE } from '../../../../src/runtime/labels.ts'
 import { PROJECT, VOLUME } from '../app/compose-file.ts'
 import { COMPOSE_FILE } from '../app/install.ts'
 import { readListing } from '../evidence/listing.ts'
