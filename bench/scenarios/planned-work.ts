@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { BASE, IMAGE } from '../../test/support/images.ts'
 import { commandOn } from '../../test/support/lab/command.ts'
+import type { LabHost } from '../../test/support/lab/host.ts'
 import type { Lab } from '../../test/support/lab/lab.ts'
 import { REBOOT_FLAGS, serveReboots } from '../../test/support/lab/reboots.ts'
 import { SHOP_FILE } from '../../test/support/lab/shop.ts'
@@ -23,7 +24,8 @@ const measure = async (context: ScenarioContext, lab: Lab): Promise<Figure[]> =>
     assert.equal(code, 0, stderr)
   }
   const shell = (script: string) => laptop.exec(['sh', '-ec', script])
-  const reboots = serveReboots(lab, (host) => lab.boot(host.name).then(() => startSshd(host, ssh)))
+  const boot = (host: LabHost) => lab.boot(host.name).then(() => startSshd(host, ssh))
+  const reboots = serveReboots(lab, boot)
   context.atEnd(reboots.close)
   await serfnode(
     'host',
@@ -39,8 +41,6 @@ const measure = async (context: ScenarioContext, lab: Lab): Promise<Figure[]> =>
     const startPlain = `seq ${count} | xargs -P0 -I@ docker run -d --restart always --stop-signal KILL ${BASE} sleep 1d`
     const removePlain = 'docker ps -aq | xargs -r docker rm -f'
     const spreadAgain = async (): Promise<void> => {
-      // The laptop forgets its keys when it reboots.
-      await installSshKey(laptop, ssh)
       await serfnode('host', 'undrain', 'h3')
       for (const scale of [0, 3 * count]) {
         const web = { ...httpService, expose: ['80'], scale }
@@ -61,7 +61,7 @@ const measure = async (context: ScenarioContext, lab: Lab): Promise<Figure[]> =>
         argv: ['host', 'reboot', 'h3', '--yes', ...REBOOT_FLAGS],
         peer: 'the reboot alone, with as many containers',
         setUp: `${removePlain}; ${startPlain}`,
-        plain: () => lab.stop(laptop.name).then(() => lab.boot(laptop.name)),
+        plain: () => lab.stop(laptop.name).then(() => boot(laptop)),
       },
     ]
     for (const { argv, peer, setUp, plain } of rows)

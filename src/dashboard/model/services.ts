@@ -139,12 +139,8 @@ const replicaStatus = (
     return replica.copy_of ? { ...own, ...copyStatus(replica, own) } : own
   }
   if (state === 'running') return { level: 'ok', state: statePhrase(state) }
-  if (state === 'stopped')
-    return {
-      level: 'warn',
-      state: statePhrase(state),
-      reason: stuck?.replace('is stopped while ', ''),
-    }
+  const reason = stuck?.replace('is stopped while ', '')
+  if (state === 'stopped') return { level: 'warn', state: statePhrase(state), reason }
   if (!stuck) return { level: 'busy', state: statePhrase(state) }
   return {
     level: 'down',

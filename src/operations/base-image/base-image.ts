@@ -21,10 +21,7 @@ import { RENEWED_BASE, renewPackages } from './renew-packages.ts'
 /** The image that nodes are built on. */
 export const SERFNODE_IMAGE = 'serfnode'
 
-/**
- * The official Debian image, and the one that this project's scripts build where there is no
- * registry.
- */
+/** The official Debian image, and the one that our scripts build where there is no registry. */
 const DEBIAN_IMAGES = ['debian:trixie-slim', 'serfnode-base:trixie']
 
 const NODE_ARCH_BY_DOCKER_ARCH: Record<string, Arch> = { amd64: 'x64', arm64: 'arm64' }

@@ -17,10 +17,7 @@ import { replicaPortBindings } from '../ports/port-bindings.ts'
 import type { DesiredContainer } from '../reconciler/task.ts'
 import { type Replica, replicaId } from './rollout.ts'
 
-/**
- * The volume scope of replicas. It does not depend on the name of the host's node, which can
- * change.
- */
+/** The volume scope of replicas, also if the host's node has another name. */
 export const HOST_VOLUME_SCOPE = HOST_NODE
 
 export const volumeScopeOf = (node: ContainerInspect): string =>
