@@ -170,7 +170,9 @@ describe('up', () => {
     assert.deepEqual(hints, ['the new node was removed', undefined])
   })
 
-  test('says the same of a new node that has exited', async () => {
+  test('says the same of a new node that has exited', async (t) => {
+    let now = 0
+    t.mock.method(performance, 'now', () => (now += 20_000))
     const refuse = () => Promise.reject(new Error('no answer'))
     const removed = await (await outdated(UP, 'exits')).execute(up)
     const kept = await (await outdated(UP, 'exits')).execute((docker, context) =>

@@ -24,9 +24,7 @@ const REMOVE_BACKOFF = { firstMs: 1_000, maxMs: 30_000 }
 
 const activeHelpers = new Set<Promise<unknown>>()
 
-/**
- * Resolves when no helper runs. A process that exits earlier leaves the helper's container behind.
- */
+/** Resolves when no helper runs. A process that exits earlier leaves its container behind. */
 export const waitForHelpers = async (): Promise<void> => {
   while (activeHelpers.size > 0) await Promise.allSettled(activeHelpers)
 }
