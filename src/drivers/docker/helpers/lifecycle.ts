@@ -134,10 +134,7 @@ export const ensureHelper = async (
 
 const MAX_LINE_LENGTH = 4_096
 
-/**
- * The first line that a container prints on either stream. Undefined if it exits without one, or
- * if the signal aborts.
- */
+/** The first line on either stream. Undefined if it exits without one, or if the signal aborts. */
 export const readFirstLogLine = async (
   docker: Pick<Docker, 'logs'>,
   id: string,

@@ -125,6 +125,7 @@ export const createRestoreActions = (
 
     start: async (running) => {
       const control = await openReplicaControl(host, context)
+      if (running.length > 0) context.err.line('starting what was stopped')
       const problems = await startReplicas(control, await findTargets(control, running))
       await scaleSchedules(running, 1)
       assertNoProblems(problems)

@@ -117,10 +117,11 @@ const prove = async (
   // An import changes nothing until all has arrived, so volumes are read twice only to spare an outage in vain.
   const files = [...(hasData && plan.volumes ? [plan.volumes] : []), ...plan.paths]
   const unloaded = plan.dumps.filter((part) => !services.includes(part.services[0] ?? ''))
-  if (services.length > 0)
-    context.err.line(
-      'first a trial while the site runs: the present data into a scratch copy, and the backup over it',
-    )
+  const trialWords =
+    services.length > 0
+      ? 'the present data into a scratch copy, and the backup over it'
+      : `reading the backup${discardCurrent ? '' : ', and saving the present data'}`
+  if (hasData) context.err.line(`first a trial while the site runs: ${trialWords}`)
   // One downloads, and the other uploads.
   const [, trial] = await allEnded([
     worker('verify', { parts: [...files, ...unloaded] }),

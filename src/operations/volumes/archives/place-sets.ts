@@ -24,7 +24,7 @@ export const placeSets = async (
   const project = options.project ?? (await findProjectQuietly({}, context))
   const sets = planRestore(manifest, existing, { ...options, project })
   const { err } = context
-  err.line(`the archive of ${manifest.project} is from ${manifest.created.slice(0, 19)}Z`)
+  err.line(`the volumes of ${manifest.project} were copied at ${manifest.created.slice(0, 19)}Z`)
   warnOfOmissions(manifest.omitted, context)
   const targets: ImportTarget[] = []
   for (const set of sets) {
