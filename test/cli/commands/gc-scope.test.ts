@@ -115,6 +115,19 @@ describe('what gc leaves', () => {
     assert.equal((await findOrphanedHelpers(host.docker, 61)).length, 1)
   })
 
+  test('is a helper for paths or a forward that has started, and any lasting one', async (t) => {
+    const host = createStockedHost(t)
+    for (const helper of ['paths', 'forward', 'anchor', 'doctor']) {
+      const Labels = { [LABEL.helper]: helper }
+      await host.run(`${helper}-started`, Labels)
+      await host.docker.createContainer(`${helper}-created`, { Image: 'app', Labels })
+    }
+    assert.deepEqual(
+      (await findOrphanedHelpers(host.docker, 61)).map(({ container }) => container).sort(),
+      ['doctor-created', 'doctor-started', 'forward-created', 'paths-created'],
+    )
+  })
+
   test('is a one-off container whose lease was released, and those of other runs', async (t) => {
     const host = createStockedHost(t)
     for (const key of ['shop/web', 'shop/db']) await host.oneOff(key)

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { failEachCall, runWatched } from '../../support/failing-calls.ts'
+import { type Call, failEachCall, runWatched } from '../../support/failing-calls.ts'
 import { SETTINGS } from './fixtures.ts'
 import { HOSTS, openShop } from './restored-shop.ts'
 import {
@@ -60,6 +60,30 @@ describe('a restore', () => {
       ['present', 'old'],
     )
     assert.deepEqual(requestOf(calls, 'verify')['parts'], [BACKUP['uploads'], BACKUP['media']])
+  })
+
+  test('removes the users of a replicated volume while that is replaced, and brings them back after a failure too', async () => {
+    const replicated = prepare({ replicatedBy: ['web', 'uploads-copy'] })
+    const argsOf = (calls: Call[], name: string) =>
+      calls.flatMap((call) => (call.name === name && `${call.args[0]}` ? [call.args] : []))
+    const created = [[['web', 'uploads-copy'], { asDeployed: true }]]
+    const { calls } = await runWatched(replicated)
+    assert.deepEqual(listActs(calls).slice(4, 9), [
+      'store',
+      'remove',
+      'importVolumes',
+      'stop',
+      'create',
+    ])
+    assert.deepEqual(argsOf(calls, 'remove'), [[['web', 'uploads-copy']]])
+    assert.deepEqual(argsOf(calls, 'create'), created)
+
+    const nth = calls.findIndex(({ name }) => name === 'remove') + 1
+    const failed = await runWatched(replicated, { nth, takesEffect: true })
+    assert.deepEqual([argsOf(failed.calls, 'create'), failed.data], [created, all('present')])
+
+    const onlyDump = prepare({ service: 'db', replicatedBy: ['web'] })
+    assert.deepEqual(argsOf((await runWatched(onlyDump)).calls, 'remove'), [])
   })
 
   test('only reads a dump back that it may not or cannot load first', async () => {
