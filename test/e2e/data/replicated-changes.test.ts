@@ -111,7 +111,7 @@ describe('changes to a replicated volume and its hosts', { skip: noLab() }, () =
     await app.lab.kill('h3')
     const readAlerts = async () =>
       (await receiver.requests('/ntfy')).map(({ body }) => body).join('\n')
-    await untilMatch(readAlerts, /2 of 3 copies whole/)
+    await untilMatch(readAlerts, /^h3 is lost, so .*2 of 3 copies whole/m)
     assert.match(await app.serfnode('what-if'), /^shop_files has 2 of 3 copies whole/m)
     await app.serfnode('up', '--force-recreate')
     await app.untilWriting([h1()])
