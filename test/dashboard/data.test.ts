@@ -52,6 +52,17 @@ describe('the backups in the dashboard', () => {
   })
 })
 
+describe('a member on a drained host in the dashboard', () => {
+  test('is stopped, and its reason does not say that again', () => {
+    const shop = createShop()
+    Object.assign(shop.h3, { state: 'drained' })
+    const stuck = 'is stopped while h3 is drained'
+    Object.assign(shop.dbReplica, { members_needed: 2, ready: false, status: undefined, stuck })
+    const { state, reason } = build(shop).items.get('replica/shop/db/1') ?? {}
+    assert.deepEqual([state, reason], ['is stopped', 'h3 is drained'])
+  })
+})
+
 describe('a replicated volume in the dashboard', () => {
   test('counts its whole copies, says what the other does, and cannot be scaled', () => {
     const shop = createShop()

@@ -30,6 +30,20 @@ describe('what gc leaves', () => {
     assert.deepEqual(await host.removes('gc --volumes --json'), ['data', 'data-marker'])
   })
 
+  test('is a helper that the engine does not remove, and then its volume is not left', async (t) => {
+    const host = createStockedHost(t)
+    const labels = { [LABEL.helper]: 'relay', [LABEL.owner]: 'gone' }
+    await host.run('helper', labels, { Volumes: { '/data': {} } })
+    const busy = t.mock.method(host.docker, 'removeContainer', async () => assert.fail('busy'))
+    const { code, stdout } = await host.command('gc --json')
+    assert.deepEqual(
+      [code, JSON.parse(stdout)],
+      [1, [{ container: 'helper', state: 'running', removed: false, error: 'busy' }]],
+    )
+    busy.mock.restore()
+    assert.deepEqual(await host.removes('gc'), ['helper', 'helper:/data'])
+  })
+
   test('is what a stopped node still needs, and what another helper is removing', async (t) => {
     const host = createStockedHost(t)
     const node = await host.run('web', {}, { isStopped: true })

@@ -45,7 +45,8 @@ describe('a restore', () => {
       ],
       ...['startFor', 'migrate', 'start'],
     ])
-    assert.deepEqual(good.lines.slice(1), [
+    assert.deepEqual(good.lines, [
+      'first a trial while the site runs: the present data into a scratch copy, and the backup over it',
       'to return to the present data later: restore --from undo1',
     ])
   })
