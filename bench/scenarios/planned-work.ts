@@ -48,7 +48,7 @@ const measure = async (context: ScenarioContext, lab: Lab): Promise<Figure[]> =>
         await serfnode('up')
       }
       const running = await h3.docker('ps', '-q', '--filter', 'name=shop-web')
-      assert.equal(running.split('\n').length, count)
+      assert.equal(running.match(/\S+/g)?.length, count)
     }
     const rows = [
       {
