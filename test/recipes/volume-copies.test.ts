@@ -61,7 +61,7 @@ describe('the three copies of a volume', () => {
 
   before(async () => {
     await buildTools(IMAGE, join(ROOT, 'recipes/volume'))
-    site = testCluster('copies')
+    site = testCluster('bricks')
     await docker(
       'network',
       'create',

@@ -1,16 +1,18 @@
 import assert from 'node:assert/strict'
-import { readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { ROOT } from '../../scripts/setup/paths.ts'
-import { findTests } from '../../scripts/test/find-tests.ts'
 
-const CLUSTER_NAME = /\b(?:testCluster\(|engineTest\(|const SUITE = )'([^']+)'/g
+const CLUSTER_NAME =
+  /(?:\b(?:testCluster\(|engineTest\(|const SUITE = )'|\{TEST_PREFIX\})([\w-]*\w)/g
 
 // Cleanup goes by name prefix, so the cluster `dns` would remove the volumes of `dns-off`.
-test("no test cluster's name is a prefix of that in another file", async () => {
-  const clusters = (await findTests()).flatMap((file) =>
-    [...readFileSync(join(ROOT, file), 'utf8').matchAll(CLUSTER_NAME)].map(([, name]) => ({
+test("no test cluster's name is a prefix of that in another file", () => {
+  const paths = readdirSync(join(ROOT, 'test'), { recursive: true, encoding: 'utf8' })
+  const sources = paths.filter((path) => path.endsWith('.ts'))
+  const clusters = sources.flatMap((file) =>
+    [...readFileSync(join(ROOT, 'test', file), 'utf8').matchAll(CLUSTER_NAME)].map(([, name]) => ({
       file,
       name,
     })),

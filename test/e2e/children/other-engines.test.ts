@@ -73,7 +73,7 @@ for (const name of engineNames) {
         Object.assign(process.env, { DOCKER_HOST: engine.host, TMPDIR: engine.folder })
         console.log(`engine ${name}: ${ENGINES[name].title} ${engine.version}`)
       }
-      cluster = testCluster('engine')
+      cluster = testCluster('guest')
       // A rootless engine has to read the files that it mounts.
       chmodSync(cluster.folder, 0o755)
       api = await cluster.start('api', { role: 'api' })
