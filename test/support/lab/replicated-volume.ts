@@ -1,7 +1,7 @@
 // A replicated volume on three servers, under a writer on each, and a laptop beside them.
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
-import { eventually } from '../eventually.ts'
+import { eventually, PATIENCE_MS } from '../eventually.ts'
 import { printOnFailure } from '../failure-logs.ts'
 import { IMAGE } from '../images.ts'
 import { buildTools } from '../tools-image.ts'
@@ -115,7 +115,8 @@ export const openReplicatedVolume = async (images: string[] = []) => {
         const healthy = await containerOn(host, `${key}-copy`, '--filter', 'health=healthy')
         assert.notEqual(healthy, '', `${host.name} has no whole copy of ${key}`)
       }
-      await eventually(probe, { every: 1_000 })
+      // It may be repaired, found to be stuck, and filled again.
+      await eventually(probe, { every: 1_000, within: 3 * PATIENCE_MS })
     }
   }
 
